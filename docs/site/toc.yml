@@ -147,6 +147,8 @@ items:
     href: ../project/performance.md
   - name: Metering
     href: ../project/metering.md
+  - name: What tenants share
+    href: ../project/shared-resources.md
   - name: The simulator
     href: ../project/simulator.md
   - name: Writing a multi-node spec

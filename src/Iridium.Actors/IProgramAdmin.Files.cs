@@ -38,20 +38,12 @@ public partial interface IProgramAdmin
     /// <exception cref="UncaughtException">
     /// An <c>OSError</c>: the path is that of a directory or a read-only file, or there is no room.
     /// </exception>
-    Task WriteFileAsync(string path, ReadOnlyMemory<byte> content, CancellationToken cancellationToken = default)
-    {
-        object?[] arguments = [ProgramFile.Encode(path), content.ToArray()];
-        return CallAsync<object?>(HostFilesModule.WriteFunction, arguments, null, cancellationToken);
-    }
+    Task WriteFileAsync(string path, ReadOnlyMemory<byte> content, CancellationToken cancellationToken = default);
 
     /// <summary>Removes a file, and returns when that is committed. It creates the instance if necessary.</summary>
     /// <param name="path">The path as the program sees it. A relative one starts at <c>/app</c>.</param>
     /// <param name="cancellationToken">Cancels the wait, never the change.</param>
     /// <returns>Whether the file existed.</returns>
     /// <exception cref="UncaughtException">The path is that of a directory or a read-only file.</exception>
-    Task<bool> DeleteFileAsync(string path, CancellationToken cancellationToken = default)
-    {
-        object?[] arguments = [ProgramFile.Encode(path)];
-        return CallAsync<bool>(HostFilesModule.DeleteFunction, arguments, null, cancellationToken);
-    }
+    Task<bool> DeleteFileAsync(string path, CancellationToken cancellationToken = default);
 }

@@ -17,10 +17,13 @@ internal class NodeEnvironment(TimeProvider time, Random random)
 
     /// <summary>The environment of a real process.</summary>
     public static NodeEnvironment Default { get; } =
-        new(TimeProvider.System, Random.Shared) { Cores = Environment.ProcessorCount };
+        new(TimeProvider.System, Random.Shared) { Cores = Environment.ProcessorCount, MeasuresCpu = true };
 
     /// <summary>The processors that the node may use. A simulated node has the same on every machine.</summary>
     public int Cores { get; private init; } = 2;
+
+    /// <summary>Whether CPU time affects who goes next. It differs between two simulations of one seed.</summary>
+    public bool MeasuresCpu { get; private init; }
 
     public TimeProvider Time => time;
 

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
-using Microsoft.Extensions.Logging;
 
 namespace Iridium.AspNetCore;
 
@@ -120,6 +119,7 @@ public sealed class IridiumAccess(IServiceProvider services)
     }
 
     /// <summary>Writes a change to the audit log, with the request's method, path and status.</summary>
+    /// <remarks>Use it for your application's own changes. Iridium's operations record theirs themselves.</remarks>
     /// <param name="context">The request.</param>
     /// <param name="caller">The result of <see cref="AuthorizeAsync"/>.</param>
     /// <param name="detail">What changed, if the path does not say.</param>
@@ -127,7 +127,8 @@ public sealed class IridiumAccess(IServiceProvider services)
     {
         ArgumentNullException.ThrowIfNull(context);
         ArgumentNullException.ThrowIfNull(caller);
-        _gate.Audit.Changed(context, LogLevel.Information, caller, detail);
+        var request = new RequestAudit(_gate.Audit, context, caller);
+        _gate.Audit.Record(request.Scope, caller.Tenant, $"{context.Response.StatusCode} {detail}".TrimEnd());
     }
 }
 
@@ -149,6 +150,9 @@ public sealed record IridiumCaller
 
     /// <summary>The tenants that the identity is bound to; empty if it can access all, and the cluster.</summary>
     public ImmutableArray<string> BoundTenants { get; init; }
+
+    /// <summary>Null unless it has presented one of Iridium's tokens.</summary>
+    internal AccessToken? Token { get; init; }
 
     /// <summary>Whether it has no credentials, because the API needs none yet.</summary>
     internal bool IsAnonymous { get; init; }

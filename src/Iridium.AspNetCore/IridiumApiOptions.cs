@@ -23,6 +23,17 @@ public sealed class IridiumApiOptions
     public int MaxBodyBytes { get; set; } = 16 << 20;
 
     /// <summary>
+    /// The largest body that the use of a link can have, in bytes. The default is 32 KiB. A larger one gets 413.
+    /// </summary>
+    public int MaxLinkBodyBytes { get; set; } = 32 << 10;
+
+    /// <summary>
+    /// How often one link can call its function in a minute, on each node. The default is 120, which can all come at
+    /// once. A further use gets 429.
+    /// </summary>
+    public int MaxLinkUsesPerMinute { get; set; } = 120;
+
+    /// <summary>
     /// The size of the main module and the <c>modules</c> of a deploy with their paths, in bytes. Larger ones get 413.
     /// The default is 2 MiB.
     /// </summary>
@@ -73,7 +84,7 @@ public sealed class IridiumApiOptions
     internal IridiumApiOptions Validate() =>
         this is { MaxBodyBytes: > 0, MaxSourceBytes: > 0, MaxDeployBytes: > 0, MaxJsonValues: > 0 }
         && this is { MaxBufferedBytes: > 0, MaxConcurrentRequests: > 0, MaxConcurrentRequestsPerTenant: > 0 }
-        && this is { MaxFollowers: > 0, MaxFollowersPerTenant: > 0 }
+        && this is { MaxFollowers: > 0, MaxFollowersPerTenant: > 0, MaxLinkBodyBytes: > 0, MaxLinkUsesPerMinute: > 0 }
         && RequestTimeout is { Ticks: > 0, TotalDays: <= 1 }
             ? this
             : throw new OptionsValidationException(

@@ -50,7 +50,7 @@ public static class IridiumAuthorization
     /// The category of the audit log. Rejected requests are warnings, changes are information, and calls are debug
     /// entries.
     /// </summary>
-    public const string AuditCategory = "Iridium.Audit";
+    public const string AuditCategory = Iridium.Actors.Diagnostics.AuditLog.Category;
 
     /// <summary>Returns the role that may cancel a job or change its rate. For a batch, it may also start it.</summary>
     /// <param name="action">What the job does.</param>

@@ -24,7 +24,6 @@ public static partial class IridiumWebExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         builder.Services.TryAddSingleton<TokenCache>();
-        builder.Services.TryAddSingleton<AuditLog>();
         builder.Services.Configure<AuthenticationOptions>(options =>
             options.AddScheme<TokenHandler>(IridiumAuthorization.TokenScheme, null)
         );

@@ -36,35 +36,35 @@ public static class IridiumDashboardExtensions
         Page("deployment", Deployments, DeploymentsPage.RenderAsync),
         Page("notebook", Notebooks, NotebookPages.RenderAsync),
         Page("editor", Deployments, EditorPage.RenderAsync),
-        Change("complete", Pending, PendingPage.CompleteAsync, Approve),
-        Change("fail", Pending, PendingPage.FailAsync, Approve),
-        Change("discard", Events, EventsPage.DiscardAsync, Operate),
-        Change("call", Programs | Deployments, ProgramActions.CallAsync, Call),
-        Preview("query", Programs, ProgramActions.QueryAsync, Read),
-        Change("input", Programs, ProgramActions.WriteInputAsync, Call),
-        Change("move", Programs, ProgramActions.MoveAsync, Admin) with
+        Form("complete", Pending, PendingPage.CompleteAsync, Approve),
+        Form("fail", Pending, PendingPage.FailAsync, Approve),
+        Form("discard", Events, EventsPage.DiscardAsync, Operate),
+        Form("call", Programs | Deployments, ProgramActions.CallAsync, Call),
+        Form("query", Programs, ProgramActions.QueryAsync, Read),
+        Form("input", Programs, ProgramActions.WriteInputAsync, Call),
+        Form("move", Programs, ProgramActions.MoveAsync, Admin) with
         {
             IsClusterWide = true,
         },
-        Preview("try-retry", Programs | Runs, RetryActions.TryAsync, Operate),
-        Change("retry", Programs | Runs, RetryActions.RetryAsync, Operate),
-        Change("dismiss", Programs | Runs, ProgramActions.DismissAsync, Operate),
-        Change("cancel", Programs, ProgramActions.CancelAsync, Call | Operate),
-        Preview("try-batch", Jobs, BatchPage.TryAsync, Operate),
-        Change("start-batch", Jobs, BatchPage.StartAsync, Operate),
-        Change("cancel-job", Jobs, JobsPage.CancelAsync, Deploy | Operate),
-        Change("resume", Programs, ProgramActions.ResumeAsync, Operate),
-        Change("terminate", Programs, ProgramActions.TerminateAsync, Admin),
-        Change("delete", Programs, ProgramActions.DeleteAsync, Admin),
-        Preview("check", Deployments, DraftActions.CheckAsync, Deploy),
-        Preview("try", Deployments, DraftActions.TryAsync, Deploy),
-        Preview("test", Deployments, DraftActions.TestAsync, Deploy),
-        Change("restore", Programs, ProgramActions.RestoreAsync, Admin),
-        Change("promote", Deployments, DeploymentsPage.PromoteAsync, Deploy),
-        Preview("rollback-plan", Deployments, RollbackActions.PlanAsync, Deploy),
-        Change("rollback", Deployments, RollbackActions.RollBackAsync, Deploy),
-        Preview("plan", Deployments, DraftActions.PlanAsync, Deploy),
-        Change("deploy", Deployments, DraftActions.DeployAsync, Deploy),
+        Form("try-retry", Programs | Runs, RetryActions.TryAsync, Operate),
+        Form("retry", Programs | Runs, RetryActions.RetryAsync, Operate),
+        Form("dismiss", Programs | Runs, ProgramActions.DismissAsync, Operate),
+        Form("cancel", Programs, ProgramActions.CancelAsync, Call | Operate),
+        Form("try-batch", Jobs, BatchPage.TryAsync, Operate),
+        Form("start-batch", Jobs, BatchPage.StartAsync, Operate),
+        Form("cancel-job", Jobs, JobsPage.CancelAsync, Deploy | Operate),
+        Form("resume", Programs, ProgramActions.ResumeAsync, Operate),
+        Form("terminate", Programs, ProgramActions.TerminateAsync, Admin),
+        Form("delete", Programs, ProgramActions.DeleteAsync, Admin),
+        Form("check", Deployments, DraftActions.CheckAsync, Deploy),
+        Form("try", Deployments, DraftActions.TryAsync, Deploy),
+        Form("test", Deployments, DraftActions.TestAsync, Deploy),
+        Form("restore", Programs, ProgramActions.RestoreAsync, Admin),
+        Form("promote", Deployments, DeploymentsPage.PromoteAsync, Deploy),
+        Form("rollback-plan", Deployments, RollbackActions.PlanAsync, Deploy),
+        Form("rollback", Deployments, RollbackActions.RollBackAsync, Deploy),
+        Form("plan", Deployments, DraftActions.PlanAsync, Deploy),
+        Form("deploy", Deployments, DraftActions.DeployAsync, Deploy),
     ];
 
     /// <summary>
@@ -112,7 +112,7 @@ public static class IridiumDashboardExtensions
             pipeline.Value.RunAnonymousAsync(context, Assets.ServeAsync)
         );
         if (options.AllowsTokenSignIn)
-            group.MapPost("sign-in", context => pipeline.Value.RunAnonymousAsync(context, TokenSignIn.SubmitAsync));
+            group.MapPost("sign-in", context => pipeline.Value.SignInAsync(context));
         return group;
     }
 
@@ -128,10 +128,6 @@ public static class IridiumDashboardExtensions
     private static DashboardRoute Page(string path, DashboardPages pages, Renderer render, IridiumRoles role = Read) =>
         new(HttpMethods.Get, path, pages, render, role);
 
-    /// <summary>A form that changes nothing, and so is not in the audit log.</summary>
-    private static DashboardRoute Preview(string path, DashboardPages pages, Renderer render, IridiumRoles role) =>
+    private static DashboardRoute Form(string path, DashboardPages pages, Renderer render, IridiumRoles role) =>
         new(HttpMethods.Post, path, pages, render, role);
-
-    private static DashboardRoute Change(string path, DashboardPages pages, Renderer render, IridiumRoles role) =>
-        new(HttpMethods.Post, path, pages, render, role, IsAudited: true);
 }

@@ -1,14 +1,16 @@
 using System.Text;
 using Iridium.AspNetCore;
+using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Routes;
 using Iridium.Dashboard.Pages;
 using Iridium.Palladium;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Options;
 
 namespace Iridium.Dashboard;
 
-/// <summary>What happens around every page and action: access control, admission, errors and the audit log.</summary>
+/// <summary>What happens around every page and action: access control, admission and errors.</summary>
 internal sealed class Pipeline(IServiceProvider services, Site site)
 {
     private readonly IridiumAccess _access = new(services);
@@ -69,6 +71,27 @@ internal sealed class Pipeline(IServiceProvider services, Site site)
         await serve(context, site.Options);
     }
 
+    /// <summary>Keeps a token in the browser, and records whose it is. The next page shows any rejection.</summary>
+    public async Task SignInAsync(HttpContext context)
+    {
+        await _access.ThrottleAnonymousAsync(context);
+        if (await TokenSignIn.SubmitAsync(context, site.Options) is not [_, ..] token)
+            return;
+        try
+        {
+            await TokenSignIn.ApplyAsync(context, token);
+            await _access.AuthorizeAsync(context, ApiRoute.AnyTenantRole);
+        }
+        catch (Exception refusal) when (refusal is BadHttpRequestException or StoreUnavailableException)
+        {
+            return;
+        }
+        RequestAudit audit = context.Features.GetRequiredFeature<RequestAudit>();
+        audit.IsNotable = true;
+        audit.Detail = "signed in";
+        audit.Complete();
+    }
+
     /// <summary>Tells a program's page when to load again. It evaluates nothing, and so activates nothing.</summary>
     private Task FollowAsync(HttpContext context, IridiumCaller caller)
     {
@@ -116,8 +139,6 @@ internal sealed class Pipeline(IServiceProvider services, Site site)
             }
             body = ErrorPage.Render(context, site.Options, route, visit, failure);
         }
-        if (route.IsAudited)
-            _access.LogChange(context, caller, visit.AuditDetail);
         return body;
     }
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Iridium.Actors.Diagnostics;
 using Iridium.AspNetCore;
 using Iridium.Mcp.Client;
 using Iridium.Mcp.Server;
@@ -71,12 +72,10 @@ public static class IridiumMcpExtensions
         ArgumentNullException.ThrowIfNull(caller);
         options = (options ?? new IridiumMcpOptions()).Validate(nameof(options));
         var loggers = services.GetRequiredService<ILoggerFactory>();
-        ILogger audit = loggers.CreateLogger(IridiumAuthorization.AuditCategory);
+        AuditScope.Current = new AuditScope($"{caller.Name} over MCP");
         var deployments = new DeploymentTools(options.Deployments);
         IridiumClient client = services.GetRequiredService<IridiumClient>().ForTenant(caller.Tenant);
-        var calls = new CallerCalls(client, caller, caller.Name, options, change =>
-            audit.Decided(caller.Name, caller.Tenant, change)
-        );
+        var calls = new CallerCalls(client, caller, caller.Name, options);
         var server = new McpServerOptions();
         var tools = new ToolServer(calls, deployments, options, session: Guid.NewGuid().ToString("N"));
         tools.Configure(server);

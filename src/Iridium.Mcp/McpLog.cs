@@ -7,9 +7,6 @@ internal static partial class McpLog
 {
     public const string Category = "Iridium.Mcp";
 
-    [LoggerMessage(10, LogLevel.Information, "{Caller} over MCP, tenant {Tenant}: {Change}")]
-    public static partial void Decided(this ILogger logger, string caller, string tenant, string change);
-
     [LoggerMessage(
         11,
         LogLevel.Warning,

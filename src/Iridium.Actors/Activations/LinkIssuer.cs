@@ -28,7 +28,7 @@ internal sealed class LinkIssuer(
     /// <summary>Each link has a key of its own, so the nonce can be the same for all.</summary>
     private static readonly byte[] Nonce = new byte[12];
 
-    /// <summary>The first seals links, which lets them move. Without any, the store's key does.</summary>
+    /// <summary>The first seals links, and all open them. The store's key is used only if there are none.</summary>
     private readonly byte[][] _configuredKeys = new SecretKeys(options.Secrets).DeriveLinkKeys();
 
     private volatile Tuple<long, byte[]>? _keyOfGeneration;
@@ -83,8 +83,10 @@ internal sealed class LinkIssuer(
         // The decoder accepts padding and spaces, which would give one link many URLs.
         if (data.Length < SaltBytes + TagBytes || Base64Url.EncodeToString(data) != text)
             return null;
-        return _configuredKeys.Select(key => Open(data, key)).FirstOrDefault(link => link is not null)
-            ?? Open(data, await GetKeyAsync(cancellationToken).ConfigureAwait(false));
+        // Whoever has a copy of the store has its key too.
+        if (_configuredKeys.Length > 0)
+            return _configuredKeys.Select(key => Open(data, key)).FirstOrDefault(link => link is not null);
+        return Open(data, await GetKeyAsync(cancellationToken).ConfigureAwait(false));
     }
 
     private static LinkContent? Open(byte[] data, byte[] key)

@@ -13,9 +13,6 @@ internal sealed class ArchiveRules
     /// <summary>Images and templates are the only records that are remembered, so this bounds the memory.</summary>
     private const int MaxCodeRecords = 500_000;
 
-    /// <summary>Bounds what an untrusted archive can make the node parse as one template.</summary>
-    private const int MaxTemplateBytes = 17 << 20;
-
     private static readonly MessageParser<Template> TemplateParser = Template.Parser.WithDiscardUnknownFields(true);
 
     private readonly HashSet<string> _images = [];
@@ -202,8 +199,10 @@ internal sealed class ArchiveRules
 
     private void CheckTemplate(ByteString bytes)
     {
-        Require(bytes.Length <= MaxTemplateBytes, "a template is too large");
+        Require(bytes.Length <= TemplateRules.MaxBytes, "a template is too large");
         Template template = TemplateParser.ParseFrom(bytes);
+        if (TemplateRules.FindViolation(template) is { } violation)
+            throw new InvalidDataException(violation);
         Require(_images.Contains(template.Image), "the image of a template is missing, or has another hash");
         Require(Enum.IsDefined((ProgramKind)template.Kind), "a template is of an unknown kind");
         bool hasDeployment = template.Deployment.Length > 0;

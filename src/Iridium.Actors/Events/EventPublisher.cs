@@ -20,6 +20,12 @@ internal sealed class EventPublisher(
     private const int MaxBatchBytes = 4 << 20,
         MaxBatchEvents = 256;
 
+    /// <summary>About what writing the run and the inbox's row for one handler takes.</summary>
+    private static readonly TimeSpan RouteTime = TimeSpan.FromMilliseconds(0.2);
+
+    /// <summary>The longest that a client's event waits behind those that wait for fuel.</summary>
+    private static readonly TimeSpan FuelPause = TimeSpan.FromMilliseconds(50);
+
     /// <summary>The events of each tenant that is being written for.</summary>
     private readonly Dictionary<string, List<Pending>> _queues = [];
 
@@ -57,6 +63,9 @@ internal sealed class EventPublisher(
         }
     }
 
+    private static bool IsOfProgram(StoredEvent published) =>
+        published.Source.StartsWith(EventNames.ProgramSourcePrefix, StringComparison.Ordinal);
+
     private async Task DrainAsync(string tenant)
     {
         // The request that has started this must not wait for its permits on behalf of the later ones.
@@ -65,12 +74,28 @@ internal sealed class EventPublisher(
         {
             try
             {
+                await WaitForFuelAsync(tenants[tenant]).ConfigureAwait(false);
                 await WriteAsync(tenant, batch).ConfigureAwait(false);
             }
             catch (Exception failure)
             {
                 batch.ForEach(one => one.Pending.TrySetException(failure));
             }
+        }
+    }
+
+    /// <summary>Holds back the events of programs until the fuel that their tenant owes now is paid off.</summary>
+    /// <remarks>A hundred handlers can publish at once, and their fan-out is known only afterward.</remarks>
+    private async Task WaitForFuelAsync(Tenant tenant)
+    {
+        TimeSpan owed = tenant.FuelRate?.Delay ?? TimeSpan.Zero;
+        for (; owed > TimeSpan.Zero && tenant.FuelDelay > TimeSpan.Zero && !HasClient(); owed -= FuelPause)
+            await Task.Delay(owed < FuelPause ? owed : FuelPause, tenant.Environment.Time).ConfigureAwait(false);
+
+        bool HasClient()
+        {
+            lock (_queues)
+                return _queues[tenant.Name].Exists(pending => pending.Event is { } one && !IsOfProgram(one));
         }
     }
 
@@ -98,12 +123,12 @@ internal sealed class EventPublisher(
     private async Task WriteAsync(string tenant, List<(Pending Pending, StoredEvent Event)> batch)
     {
         ProgramStore store = await session.GetAsync().ConfigureAwait(false);
-        long? maxStoredBytes = (await tenants.GetAsync(tenant).ConfigureAwait(false)).Limits.MaxStoredBytes;
+        Tenant owner = await tenants.GetAsync(tenant).ConfigureAwait(false);
+        long? maxStoredBytes = owner.Limits.MaxStoredBytes;
         foreach ((Pending pending, StoredEvent published) in batch.Where(one => !one.Pending.IsAdmitted))
         {
             // A handler that publishes must be able to finish, or the backlog of a full tenant could not drain.
-            bool isOfProgram = published.Source.StartsWith(EventNames.ProgramSourcePrefix, StringComparison.Ordinal);
-            long? reserve = isOfProgram && maxStoredBytes < long.MaxValue / 2 ? maxStoredBytes / 4 : 0;
+            long? reserve = IsOfProgram(published) && maxStoredBytes < long.MaxValue / 2 ? maxStoredBytes / 4 : 0;
             try
             {
                 await store
@@ -127,6 +152,7 @@ internal sealed class EventPublisher(
             // An event is unfinished work until its runs have ended, and history from then on.
             long size = pending.Bytes + 2 * EventLog.RowBytes * publication.Routes.Length;
             store.Database.Storage.Add(tenant, publication.Routes.Length > 0 ? size : 0, size);
+            owner.Pay(publication.Routes.Length * RouteTime);
             foreach (string target in publication.Routes.Select(route => route.Target).Distinct())
                 delivery.NudgeEvents(new ProgramId(tenant, target));
             pending.SetResult(publication);

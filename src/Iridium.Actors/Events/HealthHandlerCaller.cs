@@ -20,9 +20,13 @@ internal sealed class HealthHandlerCaller(
     /// </summary>
     private readonly SemaphoreSlim _turns = new(16);
 
+    /// <summary>A tenant with hundreds of failing deployments must not fill the queue for those turns.</summary>
+    private readonly KeyedTurns _ofTenant = new(2);
+
     /// <returns>What a program would answer to a notice.</returns>
     public async Task<IResponse> CallAsync(InboxRow row)
     {
+        using KeyedTurns.Turn own = await _ofTenant.TakeAsync(row.Target.Tenant).ConfigureAwait(false);
         using var turn = await SemaphoreTurn.TakeAsync(_turns, CancellationToken.None).ConfigureAwait(false);
         using var patience = new CancellationTokenSource(timeout, time);
         CancellationToken token = patience.Token;

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Routing;
 using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
 using Iridium.Runtime.Protocol;
 using Microsoft.Extensions.Logging;
 
@@ -18,6 +19,9 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
 
     /// <summary>How long a scan waits for the deliveries of a page.</summary>
     private static readonly TimeSpan PageTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>About what the actors spend on starting a handler; see the benchmark <c>automations</c>.</summary>
+    private static readonly TimeSpan DeliveryTime = TimeSpan.FromMilliseconds(2);
 
     private readonly Parts _parts;
     private readonly InboxMachine _machine;
@@ -47,6 +51,8 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
         StoreSession Session,
         Transmitter Transmitter,
         HealthHandlerCaller Health,
+        TenantRegistry Tenants,
+        RequestBudget Requests,
         ILogger Logger
     );
 
@@ -68,20 +74,32 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
 
     long IInboxHost.Generation => _parts.Session.Store?.Database.Generation ?? 0;
 
-    void IInboxHost.Read(InboxQueue queue, long from, bool isLarge) => Run(new Aborted(queue), async store =>
+    void IInboxHost.Read(InboxQueue queue, long from, bool isLarge) =>
+        RunInTurn(queue.Target.Tenant, new Aborted(queue), async store =>
         {
             long deletion = _parts.Transmitter.LatestDeletion.Value ?? 0;
             InboxPage page = await store.Inbox.ReadAsync(queue, from, isLarge).ConfigureAwait(false);
             return new PageRead(queue, page with { LatestDeletion = deletion });
         });
 
-    void IInboxHost.Send(InboxQueue queue, InboxRow row, InboxPage page) =>
-        Run(new Aborted(queue), async store => new Answered(
-            queue,
-            await SendAsync(store, row, page).ConfigureAwait(false)
-        ));
+    void IInboxHost.Send(InboxQueue queue, InboxRow row, InboxPage page) => Run(new Aborted(queue), async store =>
+        {
+            if (row.Kind == InboxKind.Health)
+                return new Answered(queue, await _parts.Health.CallAsync(row).ConfigureAwait(false));
+            Tenant tenant = _parts.Tenants[queue.Target.Tenant];
+            // A large payload holds one of the node's few permits, so it does not wait for fuel.
+            if (row is { Kind: InboxKind.Event, Payload.Length: <= InboxTable.MaxSmallBytes })
+                await tenant.PayAsync(DeliveryTime).ConfigureAwait(false);
+            else if (row.Kind == InboxKind.Event)
+                tenant.Pay(DeliveryTime);
+            IResponse response = await _parts
+                .Requests.RunInBackgroundAsync(tenant.Requests, () => SendAsync(store, row, page), DeliveryTime)
+                .ConfigureAwait(false);
+            return new Answered(queue, response);
+        });
 
-    void IInboxHost.Write(InboxQueue queue, InboxChange change) => Run(new Aborted(queue), async store =>
+    void IInboxHost.Write(InboxQueue queue, InboxChange change) =>
+        RunInTurn(queue.Target.Tenant, new Aborted(queue), async store =>
         {
             Task<bool> write = change switch
             {
@@ -104,7 +122,7 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
     void IInboxHost.End(InboxQueue queue, bool hasProgressed) => _scanner.OnEnded(queue, hasProgressed);
 
     void IInboxScanHost.ReadPage(InboxScan scan, DueRow? after, int limit) =>
-        Run(new Scanned(scan.Range, []), async store =>
+        RunInTurn(scan.Range.Tenant, new Scanned(scan.Range, []), async store =>
         {
             Task<IReadOnlyList<DueRow>> rows = scan.OffersRoom
                 ? store.Inbox.ListWaitingForRoomAsync(scan.Range.Tenant, limit)
@@ -127,8 +145,6 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
 
     private async Task<IResponse> SendAsync(ProgramStore store, InboxRow row, InboxPage page)
     {
-        if (row.Kind == InboxKind.Health)
-            return await _parts.Health.CallAsync(row).ConfigureAwait(false);
         IRequest body = InboxPolicy.RequestOf(row, page.Subscriber);
         if (body is FailuresClosed && await store.FindProgramAsync(row.Target).ConfigureAwait(false) is { } program)
             body = new FailuresClosed(program.Instance, program.DismissedFailures);
@@ -147,6 +163,12 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
             return new Failed(FailureKind.NodeUnavailable, late.Message);
         }
     }
+
+    /// <summary>Like <see cref="Run"/>, in a turn of the tenant that the operation is for.</summary>
+    private void RunInTurn(string tenant, object ifFailed, Func<ProgramStore, Task<object>> operation) =>
+        Run(ifFailed, store =>
+            _parts.Requests.RunInBackgroundAsync(_parts.Tenants[tenant].Requests, () => operation(store))
+        );
 
     /// <summary>Runs an operation on the store, and sends its result to this actor.</summary>
     /// <param name="ifFailed">The message to send instead if it fails.</param>

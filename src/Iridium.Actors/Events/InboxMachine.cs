@@ -66,7 +66,7 @@ internal sealed class InboxMachine(IInboxHost host)
     /// <summary>The queues of a group that wait in memory. A scan finds the others.</summary>
     public const int MaxWaiting = 4096;
 
-    /// <summary>The large payloads that the node holds. A group has at most one of them.</summary>
+    /// <summary>The large payloads that the node holds. A tenant has at most one of them.</summary>
     public const int MaxLarge = 4;
 
     /// <summary>Beyond this many positions, all are forgotten, which costs each instance one longer read.</summary>
@@ -77,7 +77,10 @@ internal sealed class InboxMachine(IInboxHost host)
 
     private readonly Dictionary<InboxQueue, Delivery> _deliveries = [];
     private readonly Dictionary<string, List<Group>> _groups = [];
-    private readonly Queue<Group> _waitingForLarge = [];
+
+    /// <summary>Each tenant's deliveries with a large payload. Only the first can be reading or sending it.</summary>
+    private readonly Dictionary<string, Queue<Delivery>> _largeOfTenant = [];
+    private readonly Queue<string> _waitingForLarge = [];
 
     /// <summary>The state of each deployment for which all its rows are known to be routed.</summary>
     private readonly Dictionary<(string Tenant, string Deployment), Routing> _routed = [];
@@ -285,19 +288,21 @@ internal sealed class InboxMachine(IInboxHost host)
 
     private void WaitForLarge(Delivery delivery)
     {
-        delivery.Group.Large.Enqueue(delivery);
-        if (delivery.Group.Large.Count == 1)
-            _waitingForLarge.Enqueue(delivery.Group);
+        string tenant = delivery.Queue.Target.Tenant;
+        if (_largeOfTenant.TryAdd(tenant, []))
+            _waitingForLarge.Enqueue(tenant);
+        _largeOfTenant[tenant].Enqueue(delivery);
         StartLarge();
     }
 
     private void StartLarge()
     {
-        while (_large < MaxLarge && _waitingForLarge.TryDequeue(out Group? group))
+        while (_large < MaxLarge && _waitingForLarge.TryDequeue(out string? tenant))
         {
             _large++;
-            group.Large.Peek().IsLarge = true;
-            Read(group.Large.Peek());
+            Delivery first = _largeOfTenant[tenant].Peek();
+            first.IsLarge = true;
+            Read(first);
         }
     }
 
@@ -323,9 +328,11 @@ internal sealed class InboxMachine(IInboxHost host)
         if (delivery.IsLarge)
         {
             _large--;
-            group.Large.Dequeue();
-            if (group.Large.Count > 0)
-                _waitingForLarge.Enqueue(group);
+            _largeOfTenant[tenant].Dequeue();
+            if (_largeOfTenant[tenant].Count > 0)
+                _waitingForLarge.Enqueue(tenant);
+            else
+                _largeOfTenant.Remove(tenant);
         }
         (delivery.Page, delivery.IsLarge, delivery.IsPaused) = (null, false, false);
         if (delivery.IsNudged)
@@ -361,9 +368,6 @@ internal sealed class InboxMachine(IInboxHost host)
         public string? Deployment => deployment;
 
         public Queue<Delivery> Waiting { get; } = [];
-
-        /// <summary>Those in flight that have a large payload. Only the first can be reading or sending it.</summary>
-        public Queue<Delivery> Large { get; } = [];
 
         public int Members { get; set; }
 

@@ -125,6 +125,8 @@ internal sealed class GuardianActor : ReceiveActor
             node.Session,
             node.Membership,
             node.Transmitter,
+            node.Tenants,
+            node.Requests,
             node.Inbox,
             node.Schedules,
             node.Clock,

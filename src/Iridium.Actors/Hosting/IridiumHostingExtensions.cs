@@ -55,11 +55,16 @@ public static partial class IridiumHostingExtensions
             provider.GetRequiredService<NodeAccessor>(),
             provider.GetService<HttpNetwork>() ?? new HttpNetwork()
         ));
+        services.TryAddSingleton(provider => new AuditLog(
+            provider.GetService<ILoggerFactory>()?.CreateLogger(AuditLog.Category) ?? NullLogger.Instance,
+            provider.GetRequiredService<NodeAccessor>().Environment.Time
+        ));
         services.TryAddSingleton(provider => new ClientContext(
             provider.GetRequiredService<NodeAccessor>(),
             OptionsOf(provider),
             CreateHostFunctions(provider),
-            provider.GetRequiredService<ToolModule>()
+            provider.GetRequiredService<ToolModule>(),
+            provider.GetRequiredService<AuditLog>()
         ));
         services.TryAddSingleton(provider => new ToolModule(
             [.. provider.GetServices<INotebookToolProvider>()],
@@ -83,7 +88,8 @@ public static partial class IridiumHostingExtensions
         services.TryAddSingleton<IIridiumTokens>(provider => new IridiumTokens(
             provider.GetRequiredService<ConfiguredStore>().Store,
             provider.GetService<TimeProvider>() ?? TimeProvider.System,
-            provider.GetRequiredService<NodeAccessor>()
+            provider.GetRequiredService<NodeAccessor>(),
+            provider.GetRequiredService<AuditLog>()
         ));
         return new Builder(services);
     }

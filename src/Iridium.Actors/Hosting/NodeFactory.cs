@@ -169,6 +169,7 @@ internal sealed class NodeFactory(ClientContext clients, ILogger logger, IServic
             .AddSingleton(_options.Limits)
             .AddSingleton(_options.Node.Api)
             .AddSingleton(clients.Host)
+            .AddSingleton(clients.Requests)
             .AddSingleton(logger)
             .AddSingleton(environment)
             .AddSingleton(environment.Time)

@@ -5,6 +5,7 @@ using Iridium.Actors.Events;
 using Iridium.Actors.Membership;
 using Iridium.Actors.Routing;
 using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
 using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Jobs;
@@ -57,6 +58,8 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
         StoreSession Session,
         ClusterMembership Membership,
         Transmitter Transmitter,
+        TenantRegistry Tenants,
+        RequestBudget Requests,
         InboxDelivery Inbox,
         SchedulePublisher Schedules,
         ClusterClock Clock,
@@ -124,15 +127,12 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
         ));
 
     void ISchedulerHost.Wake(DueProgram program) =>
-        _parts
-            .Transmitter.WakeAsync(program.Id)
-            .PipeTo(Self, success: response => new Woken(program, response is Done));
+        WakeAsync(program.Id).PipeTo(Self, success: response => new Woken(program, response is Done));
 
     void ISchedulerHost.RetryStalled(ProgramId? after) => Run(new Retried(null, false), async store =>
         {
             var page = await store.Catalog.ListStalledAsync(after, StalledPage).ConfigureAwait(false);
-            var responses = await Task.WhenAll(page.Select(one => _parts.Transmitter.WakeAsync(one)))
-                .ConfigureAwait(false);
+            var responses = await Task.WhenAll(page.Select(WakeAsync)).ConfigureAwait(false);
             return new Retried(page.Count < StalledPage ? null : page[^1], responses.OfType<Done>().Any());
         });
 
@@ -189,6 +189,11 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
                 await _gauges.RefreshAsync(store).ConfigureAwait(false);
             }
         });
+
+    private Task<IResponse> WakeAsync(ProgramId program) =>
+        _parts.Requests.RunInBackgroundAsync(_parts.Tenants[program.Tenant].Requests, () =>
+            _parts.Transmitter.WakeAsync(program)
+        );
 
     /// <summary>Runs an operation on the store, and sends its result to this actor.</summary>
     /// <param name="ifFailed">The message to send instead if it fails.</param>

@@ -22,6 +22,7 @@ internal sealed record NodeServices(
     StoreSession Session,
     ProgramCatalog Catalog,
     TenantRegistry Tenants,
+    RequestBudget Requests,
     MemoryBudget Memory,
     WorkerPool Workers,
     HostFunctions Host,

@@ -23,7 +23,9 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
         {
             Keys = new SecretKeys(context.Options.Secrets),
         };
-        return await exporter.RunAsync(node.Clock.Now, AnnounceAsync).ConfigureAwait(false);
+        string action = $"export {options.Program ?? options.Deployment ?? "the tenant"}";
+        Task<ArchiveSummary> exporting = exporter.RunAsync(node.Clock.Now, AnnounceAsync);
+        return await context.Audit.RecordAsync(tenant, action, exporting, Describe).ConfigureAwait(false);
     }
 
     public async Task<ImportSummary> ImportAsync(
@@ -42,7 +44,12 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
             MemoryBytes = node.Memory.BudgetBytes,
             Retention = context.Options.Store,
         };
-        ImportSummary import = await importer.RunAsync(source, progress, cancellationToken).ConfigureAwait(false);
+        Task<ImportSummary> importing = importer.RunAsync(source, progress, cancellationToken);
+        ImportSummary import = await context
+            .Audit.RecordAsync(tenant, "import an archive", importing, done =>
+                $"import {done.Id}, {Describe(done.Archive)} of tenant {done.Archive.Tenant}"
+            )
+            .ConfigureAwait(false);
         await RefreshAsync().ConfigureAwait(false);
         return import;
 
@@ -60,9 +67,13 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
         if (options.Deployment is not null)
             Names.ValidateDeployment(options.Deployment, nameof(options));
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        long? resumed = options.Deployment is { } deployment
-            ? await ResumeAsync(store, deployment, import, cancellationToken).ConfigureAwait(false)
-            : await store.Pauses.EndAsync(tenant, import).ConfigureAwait(false);
+        Task<long?> resuming = options.Deployment is { } deployment
+            ? ResumeAsync(store, deployment, import, cancellationToken)
+            : store.Pauses.EndAsync(tenant, import);
+        string action = $"resume {options.Deployment ?? "all deployments"} after an import or a move";
+        long? resumed = await context
+            .Audit.RecordAsync(tenant, action, resuming, programs => $"{programs ?? 0} programs")
+            .ConfigureAwait(false);
         if (resumed is { } count)
         {
             await RefreshAsync().ConfigureAwait(false);
@@ -92,6 +103,9 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
             await RefreshAsync().ConfigureAwait(false);
         return versions > 0;
     }
+
+    private static string Describe(ArchiveSummary archive) =>
+        $"{archive.Programs} programs{(archive.IsMove ? " in a move" : "")}";
 
     /// <returns>The number of programs; null if nothing of the deployment was suspended.</returns>
     private async Task<long?> ResumeAsync(

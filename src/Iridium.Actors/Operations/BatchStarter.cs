@@ -52,8 +52,17 @@ internal sealed class BatchStarter(string tenant, ClientContext context, Cancell
             await node.Session.DemandAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
         string? key = batch.IdempotencyKey is { } given ? HashOf(given) : null;
         string fingerprint = HashOf(definition.Identify(batch.Programs));
-        JobRecord? started = await store
-            .Batches.StartAsync(job, definition.ToStored(), key, fingerprint, owner.Limits.MaxConcurrentJobs)
+        string verb = batch.Function is null ? $"{batch.Action}".ToLowerInvariant() : $"call {batch.Function}() of";
+        string action = $"{verb} {deployment}, {job.Description.Filter ?? "all programs"}";
+        Task<JobRecord?> starting = store.Batches.StartAsync(
+            job,
+            definition.ToStored(),
+            key,
+            fingerprint,
+            owner.Limits.MaxConcurrentJobs
+        );
+        JobRecord? started = await context
+            .Audit.RecordAsync(tenant, action, starting, one => IridiumJobs.Describe(one?.Description))
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
         node.Routes.LocalJobs.Tell(new JobActor.ReadJobs(), ActorRefs.NoSender);

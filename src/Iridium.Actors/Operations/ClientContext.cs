@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using Iridium.Actors.Activations;
+using Iridium.Actors.Diagnostics;
 using Iridium.Actors.HostModules;
 using Iridium.Actors.Membership;
 using Iridium.Actors.Node;
@@ -15,7 +16,13 @@ using Iridium.Vm.Values;
 namespace Iridium.Actors.Operations;
 
 /// <summary>What all clients and handles of one node share.</summary>
-internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions options, HostFunctions host, ToolModule tools)
+internal sealed class ClientContext(
+    NodeAccessor accessor,
+    IridiumOptions options,
+    HostFunctions host,
+    ToolModule tools,
+    AuditLog audit
+)
 {
     /// <summary>The rows of a page of <see cref="ReadAllAsync"/>, which a slow reader keeps in memory.</summary>
     public const int Page = 200;
@@ -24,12 +31,6 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
     /// Callers can name any number of tenants, so idle admissions are dropped each time that this many have been added.
     /// </summary>
     private const int AdmissionsPerSweep = 10_000;
-
-    /// <summary>Keeps templates small: they hold the arguments and environment, and lists read them.</summary>
-    private const int MaxStrings = 1000;
-
-    /// <summary>Bounds the text of the arguments or environment in a template, which their number does not.</summary>
-    private const int MaxStringCharacters = 128 << 10;
 
     private readonly ConcurrentDictionary<string, CallAdmission> _admissions = [];
     private long _admissionsAdded;
@@ -48,13 +49,15 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
 
     public ToolModule Tools => tools;
 
+    public AuditLog Audit => audit;
+
     public NotebookCode NotebookCode { get; } = new(options.Notebooks);
 
     public Archives.LargeRecordGate LargeRecords { get; } = new();
 
     public Webhooks Webhooks => LazyInitializer.EnsureInitialized(ref field, () => new Webhooks(this));
 
-    public RequestBudget Requests { get; } = new(accessor.Environment.Time);
+    public RequestBudget Requests { get; } = new(accessor.Environment);
 
     public LiveQueries LiveQueries => LazyInitializer.EnsureInitialized(ref field, () => new LiveQueries(this));
 
@@ -240,11 +243,11 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
         if (strings is null || strings.Contains(null))
             throw new ArgumentException("Arguments and environment variables must not be null.", parameter);
         CheckSize("The arguments are", strings.Sum(text => (long)text.Length));
-        // Lists and descriptions read a version's template, which holds these strings.
-        if (strings.Count > MaxStrings || strings.Sum(text => (long)text.Length) > MaxStringCharacters)
+        if (!TemplateRules.Allows(strings))
             throw new PayloadTooLargeException(
-                $"A program can have {MaxStrings:N0} arguments with {MaxStringCharacters:N0} characters in all, and as "
-                    + "many environment variables. Pass larger data in a call or a file."
+                $"A program can have {TemplateRules.MaxStrings:N0} arguments with "
+                    + $"{TemplateRules.MaxStringCharacters:N0} characters in all, and as many environment variables. "
+                    + "Pass larger data in a call or a file."
             )
             {
                 Limit = "MaxProgramArguments",

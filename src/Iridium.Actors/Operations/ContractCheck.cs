@@ -141,15 +141,16 @@ internal sealed class ContractCheck(ClientContext context, NodeServices node, Ho
 
     private async ValueTask CheckAsync(ProgramStore store, UsedVersion[] page)
     {
-        Dictionary<BlobHash, byte[]> templates = await store
-            .Blobs.FindAllAsync(Array.ConvertAll(page, version => version.Template))
-            .ConfigureAwait(false);
+        ILookup<BlobHash, UsedVersion> users = page.ToLookup(version => version.Template);
+        IAsyncEnumerable<(UsedVersion, byte[])> templates = store
+            .Blobs.FindAllAsync([.. users.Select(same => same.Key)])
+            .SelectMany(blob => users[blob.Hash], (blob, version) => (version, blob.Data));
         // Most versions have the same few signatures, and parsing one costs more than all else in a check.
         Dictionary<(string Signature, FunctionContract? Today), List<string>> compared = [];
         // A template that is not there has just been deleted, or is damaged so that no release can run it.
-        foreach (UsedVersion version in page.Where(version => templates.ContainsKey(version.Template)))
+        await foreach ((UsedVersion version, byte[] stored) in templates.ConfigureAwait(false))
         {
-            Template template = Template.Parser.ParseFrom(templates[version.Template]);
+            Template template = Template.Parser.ParseFrom(stored);
             IEnumerable<(string Name, string Signature)> calls =
                 version.OldCalls == 0
                     ? TenantHosts.ListCalls(template)

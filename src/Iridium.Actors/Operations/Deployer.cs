@@ -53,9 +53,6 @@ internal sealed class Deployer(
     /// <summary>Bounds the work that a plan can request for each instance that it tries.</summary>
     private const int MaxReplayCalls = 10_000;
 
-    /// <summary>Keeps a version's template small, because lists and descriptions read it.</summary>
-    private const int MaxAuthorLength = 200;
-
     /// <summary>
     /// How many active instances a deploy waits for, if they have yet to run a migration that it drops.
     /// </summary>
@@ -148,7 +145,11 @@ internal sealed class Deployer(
                 : null,
         };
         cancellationToken.ThrowIfCancellationRequested();
-        if (!await store.Deployments.AddAsync(record).ConfigureAwait(false))
+        string rollback = template.RolledBackTo > 0 ? $", a rollback to version {template.RolledBackTo}" : "";
+        string action = $"deploy version {record.Version} of {name}{rollback}";
+        if (
+            !await RecordAsync(action, record.Canary?.Percent, store.Deployments.AddAsync(record)).ConfigureAwait(false)
+        )
             return await OnOvertakenAsync(record, template).ConfigureAwait(false);
         if (record.Version > 1)
             await AnnounceAsync().ConfigureAwait(false);
@@ -171,8 +172,15 @@ internal sealed class Deployer(
                     + $"cannot be a canary."
             );
         bool isChange = latest.Canary?.Percent != percent;
-        if (isChange && !await store.Deployments.SetCanaryAsync(latest, percent, node.Clock.Now).ConfigureAwait(false))
-            throw Overtaken();
+        if (isChange)
+        {
+            Task<bool> writing = store.Deployments.SetCanaryAsync(latest, percent, node.Clock.Now);
+            if (
+                !await RecordAsync($"roll out version {latest.Version} of {name}", percent, writing)
+                    .ConfigureAwait(false)
+            )
+                throw Overtaken();
+        }
         if (latest.Version > 1)
             await AnnounceAsync().ConfigureAwait(false);
         Canary? canary = percent is { } share ? latest.Canary! with { Percent = share } : null;
@@ -193,7 +201,7 @@ internal sealed class Deployer(
         options switch
         {
             { CanaryPercent: < 1 or > 99 } => "A canary must be from 1 to 99 percent.",
-            { Note: { } note } when note.Length > DeployOptions.MaxNoteLength || note.Any(char.IsControl) =>
+            { Note: { } note } when !TemplateRules.AllowsNote(note) =>
                 $"A note must be one line of at most {DeployOptions.MaxNoteLength} characters.",
             { ExpireAfter: { Ticks: < 0 } or { TotalDays: > 36_500 } } =>
                 "The time after which instances expire must be from 0 to 36,500 days.",
@@ -206,9 +214,15 @@ internal sealed class Deployer(
     private static void Sign(Template template, DeployOptions options)
     {
         string author = options.Author ?? "";
-        template.Author = author[..Math.Min(author.Length, MaxAuthorLength)];
+        template.Author = author[..Math.Min(author.Length, TemplateRules.MaxAuthorLength)];
         template.Note = options.Note ?? "";
     }
+
+    /// <param name="percent">The size of the canary; null if all keys get the version.</param>
+    private Task<bool> RecordAsync(string action, int? percent, Task<bool> write) =>
+        context.Audit.RecordAsync(tenant, action, write, isWritten =>
+            isWritten ? $"for {percent ?? 100} % of its keys" : "another deploy came first"
+        );
 
     /// <summary>Reads a version back, because only the store knows the state and the next occurrence.</summary>
     private async Task<Deployment> DescribeAsync(DeploymentRecord written)
@@ -318,6 +332,8 @@ internal sealed class Deployer(
         template.ExpireAfter = options.ExpireAfter is { } idle
             ? (long)Math.Ceiling(idle.TotalMilliseconds)
             : previous?.Template.ExpireAfter ?? 0;
+        if (TemplateRules.FindViolation(template) is { } violation)
+            throw new DeploymentRejectedException($"'{name}' was not deployed: {violation}. Divide it.");
 
         var candidate = new Candidate(new StoredVersion(template, blob), current, previous);
         // The same source can fit a changed host, for example if it never passed a parameter that is gone.

@@ -5,6 +5,7 @@ using Iridium.Actors.Jobs;
 using Iridium.Actors.Node;
 using Iridium.Actors.Store;
 using Iridium.Actors.Tenants;
+using Iridium.Client.Http;
 using Iridium.Palladium;
 using Iridium.Vm.Image;
 
@@ -40,8 +41,9 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
             if (isSet)
                 return await node.Catalog.DescribeAsync(latest).ConfigureAwait(false);
             authorize?.Invoke(latest.State);
-            isSet = await pauses
-                .TrySetStateAsync(latest, state, cancellationToken)
+            Task<bool> switching = pauses.TrySetStateAsync(latest, state, cancellationToken);
+            isSet = await context
+                .Audit.RecordAsync(tenant, $"set the state of {name} to {state.ToName()}", switching)
                 .WaitAsync(cancellationToken)
                 .ConfigureAwait(false);
         }
@@ -277,8 +279,10 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         JobRecord job = JobRecord.New(id, JobAction.Upgrade, tenant, name, instancesPerSecond, behind, node.Clock.Now);
         string goal = $"version {latest.Version} for {latest.Canary?.Percent ?? 100} %";
         int? maxJobs = node.Tenants[tenant].Limits.MaxConcurrentJobs;
-        JobRecord started = await store
-            .Jobs.StartAsync(job, goal, maxJobs)
+        JobRecord started = await context
+            .Audit.RecordAsync(tenant, $"upgrade {name} to {goal}", store.Jobs.StartAsync(job, goal, maxJobs), one =>
+                IridiumJobs.Describe(one.Description)
+            )
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
         node.Routes.LocalJobs.Tell(new JobActor.ReadJobs(), ActorRefs.NoSender);
@@ -291,7 +295,11 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
     )
     {
         Redeliverer redeliverer = await GetRedelivererAsync(cancellationToken).ConfigureAwait(false);
-        return await redeliverer.StartAsync(name, options).WaitAsync(cancellationToken).ConfigureAwait(false);
+        string action = $"redeliver the events of {name}{(options?.Again == true ? ", again" : "")}";
+        return await context
+            .Audit.RecordAsync(tenant, action, redeliverer.StartAsync(name, options!), IridiumJobs.Describe)
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
     }
 
     public async Task<RedeliveryPreview> PreviewRedeliveryAsync(

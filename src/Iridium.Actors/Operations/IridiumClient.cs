@@ -71,7 +71,12 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     ) => Runs.DescribeAsync(query ?? new RunQuery(), cancellationToken);
 
     public Task<long> EraseSubjectAsync(string subject, CancellationToken cancellationToken = default) =>
-        Events.EraseAsync(subject, cancellationToken);
+        context.Audit.RecordAsync(
+            tenant,
+            $"erase the subject {subject}",
+            Events.EraseAsync(subject, cancellationToken),
+            count => $"{count} events"
+        );
 
     public Task<long> CountWaitingEventsAsync(
         EventQuery? query = null,
@@ -143,6 +148,22 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return compiled with { Warnings = connections.AddWarnings(compiled.Warnings, compiled.Connections, grants) };
     }
 
+    /// <summary>Rejects files that exceed the tenant's whole quota, before the node makes any copy of them.</summary>
+    /// <remarks>Smaller ones are checked when they are stored, because an unchanged version needs no room.</remarks>
+    private async Task RequireRoomForFilesAsync(ProgramSource source, CancellationToken cancellationToken)
+    {
+        ProgramSource.Validate(source);
+        long bytes = source.Files.Values.Sum(file => (long)file.Length);
+        if (bytes == 0)
+            return;
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        long? limit = (await node.Tenants.GetAsync(tenant).ConfigureAwait(false)).Limits.MaxStoredBytes;
+        if (bytes > limit)
+            await store
+                .Database.Storage.RequireRoomAsync(tenant, bytes, limit, "The code", StorageNeed.Repair)
+                .ConfigureAwait(false);
+    }
+
     private async Task<TenantConnections> ReadConnectionsAsync(CancellationToken cancellationToken)
     {
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
@@ -167,6 +188,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     )
     {
         DeploymentHandle handle = GetDeploymentHandle(name);
+        await RequireRoomForFilesAsync(source, cancellationToken).ConfigureAwait(false);
         CompilationResult compiled = await CompileAsync(name, source, options, cancellationToken).ConfigureAwait(false);
         ProgramImage image = compiled.GetImage();
         Deployer deployer = await handle.OpenAsync(options, cancellationToken).ConfigureAwait(false);
@@ -246,7 +268,10 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         IridiumJobs.ValidateRate(programsPerSecond, nameof(programsPerSecond));
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         // Once the deployment is gone its activations should stop at once, whether or not the caller still waits.
-        return await DeleteAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        return await context
+            .Audit.RecordAsync(tenant, $"delete the deployment {name}", DeleteAsync(), IridiumJobs.Describe)
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
 
         async Task<JobDescription?> DeleteAsync()
         {
@@ -320,7 +345,10 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
             .ConfigureAwait(false);
         var host = new ProgramId(tenant, "", options.Node ?? node.Alias);
         var spawn = new Spawn(settings.ToByteArray(), image.Bytes.ToArray());
-        var spawned = await context.RequestAsync<Spawned>(host, spawn, cancellationToken).ConfigureAwait(false);
+        Task<Spawned> spawning = context.RequestAsync<Spawned>(host, spawn, cancellationToken);
+        Spawned spawned = await context
+            .Audit.RecordAsync(tenant, $"start the script {image.File}", spawning, started => $"{started.Program}")
+            .ConfigureAwait(false);
         return new ProgramHandle(spawned.Program, context);
     }
 
@@ -361,7 +389,13 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         };
 
     public async Task<bool> CancelAsync(CallId id, CancellationToken cancellationToken = default) =>
-        await RequestResultAsync(id, key => new CancelCall(key), cancellationToken).ConfigureAwait(false) switch
+        await context
+            .Audit.RecordAsync(
+                tenant,
+                $"cancel the call {id}",
+                RequestResultAsync(id, key => new CancelCall(key), cancellationToken)
+            )
+            .ConfigureAwait(false) switch
         {
             Accepted or Failed { Type: CallResult.Cancelled } => true,
             Returned

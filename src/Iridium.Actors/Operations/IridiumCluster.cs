@@ -123,7 +123,11 @@ internal sealed class IridiumCluster(ClientContext context) : IIridiumCluster
     public Task<JoinResult> JoinAsync(string host, int port, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(host);
-        return EnterClusterAsync(node => node.Membership.JoinAsync(host, port, cancellationToken), cancellationToken);
+        Task<JoinResult> joining = EnterClusterAsync(
+            node => node.Membership.JoinAsync(host, port, cancellationToken),
+            cancellationToken
+        );
+        return context.Audit.RecordAsync(tenant: null, $"join the cluster at {host}:{port}", joining);
     }
 
     public async Task DrainAsync(string node, CancellationToken cancellationToken = default)
@@ -133,9 +137,12 @@ internal sealed class IridiumCluster(ClientContext context) : IIridiumCluster
         bool hasSuccessor = view.Hosts.Any(peer => peer.Profile.Alias != node);
         if (view.Find(node) is not null && !hasSuccessor)
             throw new NodeUnavailableException($"No other node can take the programs of {node}.");
-        await context
-            .RequestAsync<IResponse>(new ProgramId(ProgramId.DefaultTenant, "", node), new Drain(), cancellationToken)
-            .ConfigureAwait(false);
+        Task draining = context.RequestAsync<IResponse>(
+            new ProgramId(ProgramId.DefaultTenant, "", node),
+            new Drain(),
+            cancellationToken
+        );
+        await context.Audit.RecordAsync(tenant: null, $"drain the node {node}", draining).ConfigureAwait(false);
     }
 
     /// <summary>Checks the store's checksums, gaps, references and usage, while programs keep running.</summary>
@@ -149,9 +156,16 @@ internal sealed class IridiumCluster(ClientContext context) : IIridiumCluster
     )
     {
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        return await new StoreVerifier(store.Database, options ?? new VerifyOptions(), cancellationToken)
-            .RunAsync()
-            .ConfigureAwait(false);
+        Task<StoreVerification> verifying = new StoreVerifier(
+            store.Database,
+            options ?? new VerifyOptions(),
+            cancellationToken
+        ).RunAsync();
+        if (options?.Repair == true)
+            verifying = context.Audit.RecordAsync(options.Tenant, "repair the store", verifying, result =>
+                $"{result.Repaired} repaired, {result.Unrepaired} remaining"
+            );
+        return await verifying.ConfigureAwait(false);
     }
 
     /// <exception cref="ArgumentException">The text is not a contract.</exception>

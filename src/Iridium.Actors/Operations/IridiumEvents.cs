@@ -169,7 +169,10 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
         query = Validate(query);
         if (query is { Id: null, Deployment: null, Program: null })
             throw new ArgumentException("Say which events to discard: give an id, a program or a deployment.");
-        return await CancelAsync(query, cancellationToken).ConfigureAwait(false);
+        string action = $"discard the events of {query.Id ?? query.Program ?? query.Deployment}";
+        return await context
+            .Audit.RecordAsync(tenant, action, CancelAsync(query, cancellationToken), count => $"{count} events")
+            .ConfigureAwait(false);
     }
 
     private async ValueTask<JsonElement?> DataOfAsync(byte[] whole, CancellationToken cancellationToken)

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.CompilerServices;
 using Iridium.Actors.Node;
 using Iridium.Actors.Store;
@@ -19,6 +20,9 @@ internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridi
         if (rate <= 0)
             throw new ArgumentOutOfRangeException(parameter, "A job's rate must be at least one program a second.");
     }
+
+    /// <summary>Says in the audit log which job an operation has started.</summary>
+    public static string Describe(JobDescription? job) => job is null ? "it does not exist" : $"job {job.Id}";
 
     public Task<JobDescription> StartAsync(Batch batch, CancellationToken cancellationToken = default) =>
         Starter(cancellationToken).StartAsync(batch);
@@ -99,7 +103,12 @@ internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridi
         ValidateRate(programsPerSecond, nameof(programsPerSecond));
         JobRecord job = await FindAsync(id, cancellationToken).ConfigureAwait(false) ?? throw NotFound(id);
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        await store.Jobs.SetRateAsync(job, programsPerSecond).WaitAsync(cancellationToken).ConfigureAwait(false);
+        string action =
+            $"set the rate of job {id} to {programsPerSecond?.ToString(CultureInfo.InvariantCulture) ?? "unlimited"}";
+        await context
+            .Audit.RecordAsync(job.Description.Tenant, action, store.Jobs.SetRateAsync(job, programsPerSecond))
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
         return await GetAsync(id, cancellationToken).ConfigureAwait(false) ?? throw NotFound(id);
     }
 
@@ -112,8 +121,9 @@ internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridi
                     + $"removes the data now."
             );
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        await store
-            .Jobs.EndAsync(job, JobStatus.Cancelled, error: null, node.Clock.Now)
+        Task cancelling = store.Jobs.EndAsync(job, JobStatus.Cancelled, error: null, node.Clock.Now);
+        await context
+            .Audit.RecordAsync(job.Description.Tenant, $"cancel job {id}", cancelling)
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
         return await GetAsync(id, cancellationToken).ConfigureAwait(false) is { Status: JobStatus.Cancelled };

@@ -239,8 +239,13 @@ internal sealed class IridiumPendingCalls(IridiumClient client, ClientContext co
         DateTimeOffset now = node.Clock.Now;
         if (decision.DecidedBy.Length > MaxTextLength)
             decision = decision with { DecidedBy = decision.DecidedBy[..MaxTextLength] };
-        bool isStored = await store
-            .PendingCalls.DecideAsync(pending, decision, now, tenant.Limits.MaxStoredBytes)
+        // The call's description is left out, because it can contain the arguments.
+        string verb = decision.Status == PendingCallStatus.Completed ? "complete" : "fail";
+        string action =
+            $"{verb} the pending call {pending.Call.Id}, {pending.Call.Function}() of {pending.Call.Program}";
+        Task<bool> deciding = store.PendingCalls.DecideAsync(pending, decision, now, tenant.Limits.MaxStoredBytes);
+        bool isStored = await context
+            .Audit.RecordAsync(Tenant, action, deciding, isFirst => isFirst ? "done" : "it was closed")
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
         if (!isStored)

@@ -95,8 +95,9 @@ internal sealed class IridiumRateLimits(ClientContext context)
         (limit ?? new RateLimit()).Validate(name);
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         bool isGone = tenant is null && limit is null && node.Permits.Catalog.Declared.Find(name) is null;
-        bool existed = await store
-            .RateLimits.SetAsync(name, tenant, limit, deletesTenants: isGone)
+        string action = limit is null ? $"delete the rate limit {name}" : $"set the rate limit {name} to {limit}";
+        bool existed = await context
+            .Audit.RecordAsync(tenant, action, store.RateLimits.SetAsync(name, tenant, limit, deletesTenants: isGone))
             .ConfigureAwait(false);
         await RefreshAsync(cancellationToken).ConfigureAwait(false);
         if (isGone)
@@ -109,7 +110,12 @@ internal sealed class IridiumRateLimits(ClientContext context)
     public async Task ResumeAsync(string name, string? tenant, CancellationToken cancellationToken = default)
     {
         (NodeServices node, _) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        if (!await node.Permits.ResumeAsync(name, tenant).WaitAsync(cancellationToken).ConfigureAwait(false))
+        Task<bool> resuming = context.Audit.RecordAsync(
+            tenant,
+            $"resume the rate limit {name}",
+            node.Permits.ResumeAsync(name, tenant)
+        );
+        if (!await resuming.WaitAsync(cancellationToken).ConfigureAwait(false))
             throw new NodeUnavailableException(
                 $"The rate limit '{name}' may still be paused, because the node that keeps the limits is not "
                     + "available. Try again."

@@ -20,8 +20,9 @@ internal sealed class IridiumSecrets(string tenant, ClientContext context) : IIr
         if (owner.SharesWorker)
             throw SecretTable.SharedWorker(tenant);
         var secret = new StoredSecret(tenant, name, use.Host, use.ToStored(), node.Clock.Now);
-        await store
-            .Secrets.SetAsync(keys.Encrypt(secret, value), owner.Limits.MaxStoredBytes)
+        Task writing = store.Secrets.SetAsync(keys.Encrypt(secret, value), owner.Limits.MaxStoredBytes);
+        await context
+            .Audit.RecordAsync(tenant, $"set the secret {name} for {use.Host} ({use.Place})", writing)
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
     }
@@ -33,6 +34,9 @@ internal sealed class IridiumSecrets(string tenant, ClientContext context) : IIr
     {
         Names.ValidateLabel(name, nameof(name), "A secret's name");
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        return await store.Secrets.DeleteAsync(tenant, name).WaitAsync(cancellationToken).ConfigureAwait(false);
+        return await context
+            .Audit.RecordAsync(tenant, $"delete the secret {name}", store.Secrets.DeleteAsync(tenant, name))
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
     }
 }

@@ -1,3 +1,5 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
 using Iridium.Actors.Node;
 using Iridium.Actors.Protocol;
 using Iridium.Actors.Store;
@@ -10,6 +12,11 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
 {
     /// <summary>A chart should not wait long for a node that has failed.</summary>
     private static readonly TimeSpan HistoryTimeout = TimeSpan.FromSeconds(1);
+
+    private static readonly JsonSerializerOptions SetValues = new(JsonSerializerDefaults.Web)
+    {
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+    };
 
     public IIridiumJobs Jobs => new IridiumJobs(owner: null, context);
 
@@ -96,21 +103,37 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
                 $"A limit on memory must be at least {MemoryBudget.BaseBytes:N0} bytes.",
                 nameof(limits)
             );
-        return UpdateAsync(tenant, new TenantChange { Limits = limits }, cancellationToken);
+        return UpdateAsync(
+            tenant,
+            new TenantChange { Limits = limits },
+            $"set the limits to {Describe(limits)}",
+            cancellationToken
+        );
     }
 
     public Task SetGrantsAsync(string tenant, Grants grants, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(grants);
         grants.Validate(nameof(grants));
-        return UpdateAsync(tenant, new TenantChange { Grants = grants }, cancellationToken);
+        return UpdateAsync(
+            tenant,
+            new TenantChange { Grants = grants },
+            $"set the grants to {Describe(grants)}",
+            cancellationToken
+        );
     }
 
     public Task SetIsolationAsync(
         string tenant,
         TenantIsolation? isolation,
         CancellationToken cancellationToken = default
-    ) => UpdateAsync(tenant, new TenantChange { SetsIsolation = true, Isolation = isolation }, cancellationToken);
+    ) =>
+        UpdateAsync(
+            tenant,
+            new TenantChange { SetsIsolation = true, Isolation = isolation },
+            $"set the isolation to {isolation?.ToString() ?? "the default"}",
+            cancellationToken
+        );
 
     public Task ReloadHostFunctionsAsync(string tenant, CancellationToken cancellationToken = default)
     {
@@ -123,7 +146,9 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
         SecretKeys.Require(context.Options.Secrets);
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         var keys = new SecretKeys(context.Options.Secrets, await store.GetLinkKeyAsync().ConfigureAwait(false));
-        return await store.Secrets.RotateAsync(keys, cancellationToken).ConfigureAwait(false);
+        return await context
+            .Audit.RecordAsync(tenant: null, "rotate the secrets", store.Secrets.RotateAsync(keys, cancellationToken))
+            .ConfigureAwait(false);
     }
 
     public Task<ImportSummary> ImportAsync(
@@ -139,7 +164,7 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
     }
 
     public Task RevokeLinksAsync(string tenant, CancellationToken cancellationToken = default) =>
-        UpdateAsync(tenant, new TenantChange { RevokesLinks = true }, cancellationToken);
+        UpdateAsync(tenant, new TenantChange { RevokesLinks = true }, "revoke all links", cancellationToken);
 
     public Task SuspendAsync(string tenant, CancellationToken cancellationToken = default) =>
         SetSuspendedAsync(tenant, isSuspended: true, cancellationToken);
@@ -165,7 +190,10 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
         IridiumJobs.ValidateRate(programsPerSecond, nameof(programsPerSecond));
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         // Once the tenant is gone its activations should stop at once, whether or not the caller still waits.
-        return await DeleteAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        return await context
+            .Audit.RecordAsync(tenant, "delete the tenant", DeleteAsync(), IridiumJobs.Describe)
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
 
         async Task<JobDescription?> DeleteAsync()
         {
@@ -186,6 +214,8 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
         }
     }
 
+    private static string Describe<T>(T settings) => JsonSerializer.Serialize(settings, SetValues);
+
     private static async Task CountIfSmallAsync(ProgramStore store, string tenant)
     {
         if (await store.Tenants.FindAsync(tenant).ConfigureAwait(false) is { } found)
@@ -196,17 +226,29 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
     {
         Names.ValidateTenant(tenant, nameof(tenant));
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        await new PauseSwitch(tenant, context, node, store)
-            .SetSuspendedAsync(isSuspended, cancellationToken)
+        Task switching = new PauseSwitch(tenant, context, node, store).SetSuspendedAsync(
+            isSuspended,
+            cancellationToken
+        );
+        await context
+            .Audit.RecordAsync(tenant, isSuspended ? "suspend the tenant" : "resume the tenant", switching)
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
     }
 
-    private async Task UpdateAsync(string tenant, TenantChange change, CancellationToken cancellationToken)
+    private async Task UpdateAsync(
+        string tenant,
+        TenantChange change,
+        string action,
+        CancellationToken cancellationToken
+    )
     {
         Names.ValidateTenant(tenant, nameof(tenant));
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        await store.Tenants.UpdateAsync(tenant, change).WaitAsync(cancellationToken).ConfigureAwait(false);
+        await context
+            .Audit.RecordAsync(tenant, action, store.Tenants.UpdateAsync(tenant, change))
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
         // A node that misses this reads the change with its lease.
         await context
             .BroadcastAsync(tenant, new RefreshTenant(), cancellationToken, _ => context.Options.Limits.CallTimeout)

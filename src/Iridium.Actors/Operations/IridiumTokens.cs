@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Node;
 using Iridium.Actors.Store;
 
@@ -13,7 +14,13 @@ namespace Iridium.Actors.Operations;
 /// </remarks>
 /// <param name="store">Null on a node without a store.</param>
 /// <param name="node">Null in a process without a node.</param>
-internal sealed class IridiumTokens(ProgramStore? store, TimeProvider time, NodeAccessor? node = null) : IIridiumTokens
+/// <param name="audit">Likewise.</param>
+internal sealed class IridiumTokens(
+    ProgramStore? store,
+    TimeProvider time,
+    NodeAccessor? node = null,
+    AuditLog? audit = null
+) : IIridiumTokens
 {
     /// <summary>64 random bits in hexadecimal. Changing the length invalidates all issued tokens.</summary>
     private const int IdLength = 16;
@@ -62,8 +69,9 @@ internal sealed class IridiumTokens(ProgramStore? store, TimeProvider time, Node
             ExpiresAt = now + lifetime,
             IsRevoked = false,
         };
-        await store
-            .Tokens.AddAsync(new TokenRecord(token, Hash(secret)))
+        string action =
+            $"create token {id} ({name}) with the roles {$"{roles}".ToLowerInvariant()} for {tenant ?? "all tenants"}";
+        await RecordAsync(token, action, store.Tokens.AddAsync(new TokenRecord(token, Hash(secret))))
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
         return new IssuedToken(token, secret);
@@ -94,11 +102,22 @@ internal sealed class IridiumTokens(ProgramStore? store, TimeProvider time, Node
     public async Task<bool> RevokeAsync(string id, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(id);
-        if (await FindAsync(id, cancellationToken).ConfigureAwait(false) is null)
+        if (await FindAsync(id, cancellationToken).ConfigureAwait(false) is not { Token: var token })
             return false;
-        await store!.Tokens.RevokeAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false);
+        await RecordAsync(token, $"revoke token {id} ({token.Name})", store!.Tokens.RevokeAsync(id))
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
         return true;
     }
+
+    /// <summary>Returns a token unless it is unknown or has been revoked. It may have expired.</summary>
+    public async Task<AccessToken?> FindUnrevokedAsync(string id, CancellationToken cancellationToken) =>
+        await FindAsync(id, cancellationToken).ConfigureAwait(false) is { Token: { IsRevoked: false } token }
+            ? token
+            : null;
+
+    private Task RecordAsync(AccessToken token, string action, Task change) =>
+        audit?.RecordAsync(token.Tenant, action, change) ?? change;
 
     private async Task<TokenRecord?> FindAsync(string id, CancellationToken cancellationToken) =>
         store is not null && id.All(char.IsAsciiHexDigitLower)

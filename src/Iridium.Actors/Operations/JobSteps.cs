@@ -2,6 +2,7 @@ using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Jobs;
 using Iridium.Actors.Node;
 using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.Operations;
@@ -24,9 +25,14 @@ internal sealed class JobSteps(ClientContext context, NodeServices node)
         {
             ProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
             JobRecord? job = await store.Jobs.FindAsync(step.Job).ConfigureAwait(false);
-            return job?.Description.Status == JobStatus.Running
-                ? await RunAsync(step, job, store).ConfigureAwait(false)
-                : null;
+            if (job?.Description.Status != JobStatus.Running)
+                return null;
+            AuditScope.Current = new AuditScope($"job {job.Description.Id}");
+            // A tenant must not be able to delay its own deletion.
+            RequestAccount account = context.RequestsOf(job.IsDeletion ? null : job.Description.Tenant);
+            return await node
+                .Requests.RunInBackgroundAsync(account, () => RunAsync(step, job, store))
+                .ConfigureAwait(false);
         }
         catch (Exception failure) when (step.Failures == 0 && !IsOutage(failure))
         {

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Node;
 using Iridium.Client.Http;
 
@@ -10,11 +11,13 @@ namespace Iridium.Actors.Operations;
 internal sealed class LinkCalls(ClientContext context)
 {
     /// <inheritdoc cref="Activations.LinkIssuer.IssueAsync"/>
+    /// <param name="maker">The token that asks for the link, which the link does not outlast; otherwise null.</param>
     public async Task<string> CreateAsync(
         ProgramId id,
         LinkRequest request,
         TimeSpan? lifetime,
         string? apiUrl,
+        AccessToken? maker,
         CancellationToken cancellationToken
     )
     {
@@ -37,10 +40,21 @@ internal sealed class LinkCalls(ClientContext context)
             IsJson = true,
             IsOnce = request.Once,
             Expression = request.Expression ?? "",
+            Token = maker?.Id ?? "",
         };
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        TimeSpan? remaining = maker?.ExpiresAt - node.Clock.Now;
+        if (lifetime > remaining)
+            throw new ArgumentException(
+                $"The link would outlast its token, which expires at {maker!.ExpiresAt:u}. "
+                    + "Ask for a shorter time, or use a token that lasts longer."
+            );
+        if (lifetime is null && remaining < LinkContent.DefaultLifetime)
+            lifetime = remaining;
         string url = await node.Links.IssueAsync(id, link, lifetime, apiUrl, cancellationToken).ConfigureAwait(false);
         await RejectMistypedAsync(link, cancellationToken).ConfigureAwait(false);
+        string action = $"create {link.Describe()}, until {DateTimeOffset.FromUnixTimeMilliseconds(link.ExpiresAt):u}";
+        context.Audit.Summarize(AuditScope.Current, id.Tenant, action);
         return url;
     }
 

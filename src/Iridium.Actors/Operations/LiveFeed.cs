@@ -55,9 +55,6 @@ internal sealed class LiveFeed(FollowedProgram program, LiveTarget target, strin
     private State _state = new(null, 0);
     private long _awaited;
 
-    /// <summary>Whether a request has started it. The host's own code takes no turns.</summary>
-    private readonly bool _isMetered = RequestMeter.Current is not null;
-
     /// <param name="Covers">The changes of the <see cref="FollowedProgram.Position"/> that precede the value.</param>
     public sealed record State(LiveValue? Value, long Covers)
     {
@@ -110,7 +107,14 @@ internal sealed class LiveFeed(FollowedProgram program, LiveTarget target, strin
             for (int failures = 0; Current.End is null; )
             {
                 (long sequence, long changes) = program.Position;
-                bool isSettled = await TryUpdateAsync(tenant, sequence, changes, stopped).ConfigureAwait(false);
+                // One commit can wake thousands of feeds, which must not crowd out the requests of other tenants.
+                bool isSettled = await context
+                    .Requests.RunInBackgroundAsync(
+                        tenant.Requests,
+                        () => TryUpdateAsync(tenant, sequence, changes, stopped),
+                        cancellationToken: stopped
+                    )
+                    .ConfigureAwait(false);
                 failures = isSettled ? 0 : Math.Min(failures + 1, MaxDoublings);
                 await Task.Delay(MinPause * (1 << failures), context.Time, stopped).ConfigureAwait(false);
                 if (isSettled)
@@ -130,15 +134,6 @@ internal sealed class LiveFeed(FollowedProgram program, LiveTarget target, strin
     /// <returns>False if the outcome can differ although the program has not changed.</returns>
     private async Task<bool> TryUpdateAsync(Tenant tenant, long sequence, long changes, CancellationToken stopped)
     {
-        // One commit can wake thousands of feeds, which must not crowd out the requests of other tenants.
-        using RequestTicket? ticket = _isMetered
-            ? new(context.Requests, tenant.Requests, 0) { HasPlace = false }
-            : null;
-        if (ticket is not null)
-        {
-            await ticket.TakeTurnAsync().WaitAsync(stopped).ConfigureAwait(false);
-            ticket.Measure();
-        }
         try
         {
             LiveValue? value = expression is null

@@ -9,6 +9,8 @@ using Iridium.Actors.Routing;
 using Iridium.Actors.Store;
 using Iridium.Actors.Tenants;
 using Iridium.Client.Http;
+using Iridium.Palladium;
+using Iridium.Palladium.Library.Modules.Files;
 using Iridium.Palladium.Queries;
 
 namespace Iridium.Actors.Operations;
@@ -26,6 +28,9 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
 
     /// <summary>Null unless its calls come from a link. They then never create the program.</summary>
     public LinkUse? Link { get; init; }
+
+    /// <summary>Whether it may call the functions of files, which need a higher role than the program's own.</summary>
+    private bool CallsFiles { get; init; }
 
     public async Task StartAsync(string? node = null, CancellationToken cancellationToken = default)
     {
@@ -247,66 +252,23 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         }
     }
 
-    public async Task MoveAsync(string node, CancellationToken cancellationToken = default)
-    {
-        Membership.Peer target = await RequireNodeAsync(node, cancellationToken).ConfigureAwait(false);
-        ProgramRecord record = await FindNamedAsync("can move", cancellationToken).ConfigureAwait(false);
-        if (record.State.Status.IsFinal)
-            throw Failed.Ended(id, record.State.Status).ToException();
-        (NodeServices self, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        Template template = await self
-            .Catalog.GetTemplateAsync(id.Tenant, record.Origin.Template.Hex)
-            .ConfigureAwait(false);
-        if (!self.Session.IsStandalone && !self.Membership.View.IsHost(target))
-            throw new NodeUnavailableException($"Node {node} cannot host '{id}': it is drained, or has another store.");
-        if (target.Profile.Level < template.OldestLevel)
-            throw new NodeUnavailableException(
-                $"Node {node} needs {Compatibility.Describe(template.OldestLevel)}, for '{id}'."
-            );
-        await store.SetPreferredNodeAsync(record.Instance, node).WaitAsync(cancellationToken).ConfigureAwait(false);
-        await context.RequestAsync<IResponse>(id, new MoveTo(node), cancellationToken).ConfigureAwait(false);
-    }
+    public Task MoveAsync(string node, CancellationToken cancellationToken = default) =>
+        context.Audit.RecordAsync(id.Tenant, $"move {id} to {node}", MoveToAsync(node, cancellationToken));
 
-    public async Task ResumeAsync(bool skip = false, CancellationToken cancellationToken = default)
-    {
-        ProgramRecord record = await FindNamedAsync("can be faulted", cancellationToken).ConfigureAwait(false);
-        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        if (record.Suspension is not null)
-        {
-            await new ArchiveClient(id.Tenant, context).ResumeAsync(store, record).ConfigureAwait(false);
-            if (record.State.Status != ProgramStatus.Faulted)
-                return;
-        }
-        bool isResumed =
-            record.State.Status == ProgramStatus.Faulted
-            && await store
-                .OverwriteAsync(record, Quarantine.Resume(record.State, skip, node.Clock.Now))
-                .ConfigureAwait(false);
-        if (!isResumed)
-            throw new ProgramRejectedException(
-                $"The program '{id}' is not faulted or suspended, so there is nothing to resume."
-            );
-    }
+    public Task ResumeAsync(bool skip = false, CancellationToken cancellationToken = default) =>
+        context.Audit.RecordAsync(
+            id.Tenant,
+            $"resume {id}{(skip ? " and skip its call" : "")}",
+            EndFaultAsync(skip, cancellationToken)
+        );
 
-    public async Task<long> DismissFailuresAsync(CancellationToken cancellationToken = default)
-    {
-        if (id.Node is not null)
-            throw new ProgramRejectedException($"{id} is an unnamed script, and only services have open failures.");
-        ProgramRecord record = await FindAsync(cancellationToken).ConfigureAwait(false);
-        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        // Only the failed run of an event outlives the end of its program.
-        if (
-            record.State.Status.IsFinal
-            && await store.Runs.FindOldestFailedAsync(record.Instance).ConfigureAwait(false) is null
-        )
-            throw new ProgramRejectedException(
-                $"The program '{id}' has ended, so its status is final. Delete it if you no longer need it."
-            );
-        if (record.OpenFailures > 0)
-            await store.DismissAsync(record).WaitAsync(cancellationToken).ConfigureAwait(false);
-        node.Inbox.NudgeNotices(id.Tenant);
-        return record.OpenFailures;
-    }
+    public Task<long> DismissFailuresAsync(CancellationToken cancellationToken = default) =>
+        context.Audit.RecordAsync(
+            id.Tenant,
+            $"dismiss the failures of {id}",
+            DismissOpenAsync(cancellationToken),
+            count => $"{count} failures"
+        );
 
     public async Task<RetryResult> RetryAsync(
         RetryOptions? options = null,
@@ -338,15 +300,26 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             .CheckAsync(await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false), StorageNeed.Repair)
             .ConfigureAwait(false);
         var retrier = new Retrier(context, node, store, cancellationToken);
+        string retried = options.Call?.ToString() ?? $"the {(options.Waiting ? "waiting calls" : "failure")} of {id}";
         if (!options.Again)
-            return (await retrier.RetryAsync(record, options, where: null).ConfigureAwait(false))!;
+        {
+            Task<RetryResult?> retrying = retrier.RetryAsync(record, options, where: null);
+            if (!options.DryRun)
+                retrying = context.Audit.RecordAsync(
+                    id.Tenant,
+                    $"retry {retried}{(options.RepeatStep ? " and repeat its step" : "")}",
+                    retrying
+                );
+            return (await retrying.ConfigureAwait(false))!;
+        }
         RetryVerdict.Found failed = await retrier.FindAsync(record, options).ConfigureAwait(false);
         RetryResult result = RetryRules.ResultOf(id, failed.Summary, record.Origin.Version);
         if (options.DryRun)
             return result;
+        Task<CallId> sending = SendAgainAsync(record, failed, store, cancellationToken);
         return result with
         {
-            Call = await SendAgainAsync(record, failed, store, cancellationToken).ConfigureAwait(false),
+            Call = await context.Audit.RecordAsync(id.Tenant, $"send {retried} again", sending).ConfigureAwait(false),
         };
     }
 
@@ -355,17 +328,12 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         ArgumentNullException.ThrowIfNull(point);
         ProgramRecord record = await FindNamedAsync("can be restored", cancellationToken).ConfigureAwait(false);
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        await new Restorer(id, context, node, store, cancellationToken)
-            .RestoreAsync(record, point)
-            .ConfigureAwait(false);
+        Task restoring = new Restorer(id, context, node, store, cancellationToken).RestoreAsync(record, point);
+        await context.Audit.RecordAsync(id.Tenant, $"restore {id} to {point}", restoring).ConfigureAwait(false);
     }
 
-    public async Task TerminateAsync(CancellationToken cancellationToken = default)
-    {
-        if (id.Node is null && await TerminateInCatalogAsync(cancellationToken).ConfigureAwait(false))
-            return;
-        await context.RequestAsync<IResponse>(id, new Terminate(), cancellationToken).ConfigureAwait(false);
-    }
+    public Task TerminateAsync(CancellationToken cancellationToken = default) =>
+        context.Audit.RecordAsync(id.Tenant, $"terminate {id}", EndAsync(cancellationToken));
 
     public async Task<bool> DeleteAsync(CancellationToken cancellationToken = default)
     {
@@ -375,7 +343,10 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             );
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         ProgramRecord? record = await store.FindProgramAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false);
-        if (record is null || await store.Deletions.DeleteProgramAsync(record.Instance).ConfigureAwait(false) is null)
+        if (record is null)
+            return false;
+        var deleting = store.Deletions.DeleteProgramAsync(record.Instance);
+        if (await context.Audit.RecordAsync(id.Tenant, $"delete {id}", deleting).ConfigureAwait(false) is null)
             return false;
         await context
             .EvictAsync(id.Tenant, new Evict(id.Name, record.Instance), cancellationToken)
@@ -385,10 +356,104 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         return true;
     }
 
+    public Task WriteFileAsync(string path, ReadOnlyMemory<byte> content, CancellationToken cancellationToken = default)
+    {
+        object?[] arguments = [ProgramFile.Encode(path), content.ToArray()];
+        Task writing = CallOnFilesAsync<object?>(HostFilesModule.WriteFunction, arguments, cancellationToken);
+        return context.Audit.RecordAsync(id.Tenant, $"write the file {path} of {id}", writing);
+    }
+
+    public Task<bool> DeleteFileAsync(string path, CancellationToken cancellationToken = default)
+    {
+        object?[] arguments = [ProgramFile.Encode(path)];
+        Task<bool> deleting = CallOnFilesAsync<bool>(HostFilesModule.DeleteFunction, arguments, cancellationToken);
+        return context.Audit.RecordAsync(id.Tenant, $"delete the file {path} of {id}", deleting);
+    }
+
     public override string ToString() => id.ToString();
 
+    private Task<T> CallOnFilesAsync<T>(string function, object?[] arguments, CancellationToken cancellationToken) =>
+        new ProgramHandle(id, context) { OwnCreation = OwnCreation, CallsFiles = true }.CallAsync<T>(
+            function,
+            arguments,
+            options: null,
+            cancellationToken
+        );
+
+    private async Task EndAsync(CancellationToken cancellationToken)
+    {
+        if (id.Node is null && await TerminateInCatalogAsync(cancellationToken).ConfigureAwait(false))
+            return;
+        await context.RequestAsync<IResponse>(id, new Terminate(), cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<long> DismissOpenAsync(CancellationToken cancellationToken)
+    {
+        if (id.Node is not null)
+            throw new ProgramRejectedException($"{id} is an unnamed script, and only services have open failures.");
+        ProgramRecord record = await FindAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        // Only the failed run of an event outlives the end of its program.
+        if (
+            record.State.Status.IsFinal
+            && await store.Runs.FindOldestFailedAsync(record.Instance).ConfigureAwait(false) is null
+        )
+            throw new ProgramRejectedException(
+                $"The program '{id}' has ended, so its status is final. Delete it if you no longer need it."
+            );
+        if (record.OpenFailures > 0)
+            await store.DismissAsync(record).WaitAsync(cancellationToken).ConfigureAwait(false);
+        node.Inbox.NudgeNotices(id.Tenant);
+        return record.OpenFailures;
+    }
+
+    private async Task EndFaultAsync(bool skip, CancellationToken cancellationToken)
+    {
+        ProgramRecord record = await FindNamedAsync("can be faulted", cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        if (record.Suspension is not null)
+        {
+            await new ArchiveClient(id.Tenant, context).ResumeAsync(store, record).ConfigureAwait(false);
+            if (record.State.Status != ProgramStatus.Faulted)
+                return;
+        }
+        bool isResumed =
+            record.State.Status == ProgramStatus.Faulted
+            && await store
+                .OverwriteAsync(record, Quarantine.Resume(record.State, skip, node.Clock.Now))
+                .ConfigureAwait(false);
+        if (!isResumed)
+            throw new ProgramRejectedException(
+                $"The program '{id}' is not faulted or suspended, so there is nothing to resume."
+            );
+    }
+
+    private async Task MoveToAsync(string node, CancellationToken cancellationToken)
+    {
+        Membership.Peer target = await RequireNodeAsync(node, cancellationToken).ConfigureAwait(false);
+        ProgramRecord record = await FindNamedAsync("can move", cancellationToken).ConfigureAwait(false);
+        if (record.State.Status.IsFinal)
+            throw Failed.Ended(id, record.State.Status).ToException();
+        (NodeServices self, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        Template template = await self
+            .Catalog.GetTemplateAsync(id.Tenant, record.Origin.Template.Hex)
+            .ConfigureAwait(false);
+        if (!self.Session.IsStandalone && !self.Membership.View.IsHost(target))
+            throw new NodeUnavailableException($"Node {node} cannot host '{id}': it is drained, or has another store.");
+        if (target.Profile.Level < template.OldestLevel)
+            throw new NodeUnavailableException(
+                $"Node {node} needs {Compatibility.Describe(template.OldestLevel)}, for '{id}'."
+            );
+        await store.SetPreferredNodeAsync(record.Instance, node).WaitAsync(cancellationToken).ConfigureAwait(false);
+        await context.RequestAsync<IResponse>(id, new MoveTo(node), cancellationToken).ConfigureAwait(false);
+    }
+
     private async Task<Uri> CreateLinkAsync(LinkRequest link, TimeSpan? lifetime, CancellationToken token) =>
-        new(await new LinkCalls(context).CreateAsync(id, link, lifetime, apiUrl: null, token).ConfigureAwait(false));
+        new(
+            await new LinkCalls(context)
+                .CreateAsync(id, link, lifetime, apiUrl: null, maker: null, token)
+                .ConfigureAwait(false)
+        );
 
     /// <summary>Sends a failed call anew, and closes its failure.</summary>
     private async Task<CallId> SendAgainAsync(
@@ -483,6 +548,8 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     )
     {
         CallOptions.Validate(function, arguments, options);
+        if (!CallsFiles && Failed.RefuseInternal(function) is { } refusal)
+            throw refusal.ToException();
         long began = Stopwatch.GetTimestamp();
         using Activity? span = Telemetry.StartCall(id, function, isSend: mode != CallMode.Call);
         Exception? error = null;

@@ -21,16 +21,19 @@ internal sealed class Restorer(
     /// <summary>How long the program stays inactive if this node fails during the restore.</summary>
     private static readonly TimeSpan Exclusion = TimeSpan.FromSeconds(30);
 
+    private readonly TenantCopies _copies = new(id.Tenant, context, cancellationToken) { DefersUsage = true };
+
     public async Task RestoreAsync(ProgramRecord program, RestorePoint point)
     {
         Tenant tenant = await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false);
         await CallAdmission.CheckAsync(tenant, StorageNeed.Repair).ConfigureAwait(false);
         DeploymentStates.RequireActive(program.Origin.Deployment, program.DeploymentState);
-        var tools = new TenantTools(node.Workers, tenant);
         RecordedHistory? history = null;
         try
         {
-            PastFound past = await tools.AskAsync<PastFound>(PrepareAsync, cancellationToken).ConfigureAwait(false);
+            PastFound past = await _copies
+                .AskAsync<PastFound>(program.State.MemoryBytes, _ => PrepareAsync())
+                .ConfigureAwait(false);
             Template restored = history!.FindTemplate(past.Template)
                 ?? throw new InvalidDataException("The state belongs to none of its versions.");
             await RequireVersionAsync(restored, point).ConfigureAwait(false);
@@ -41,7 +44,7 @@ internal sealed class Restorer(
                 await context
                     .BroadcastAsync(id.Tenant, new Release(id.Name), CancellationToken.None)
                     .ConfigureAwait(false);
-                await CommitAsync(tools, fenced, past, restored).ConfigureAwait(false);
+                await CommitAsync(tenant, fenced, past, restored).ConfigureAwait(false);
             }
             catch (Exception failure) when (failure is not StoreUnavailableException)
             {
@@ -56,6 +59,10 @@ internal sealed class Restorer(
             throw new ProgramRejectedException(
                 $"The history of '{id}' cannot be replayed, so nothing was changed. {unreadable.Message}"
             );
+        }
+        finally
+        {
+            await _copies.RecordUsageAsync().ConfigureAwait(false);
         }
 
         async Task<WorkerRequest> PrepareAsync()
@@ -101,7 +108,7 @@ internal sealed class Restorer(
         }
     }
 
-    private async Task CommitAsync(TenantTools tools, ProgramRecord fenced, PastFound past, Template restored)
+    private async Task CommitAsync(Tenant tenant, ProgramRecord fenced, PastFound past, Template restored)
     {
         ProgramRecord current = await store.FindProgramAsync(id).ConfigureAwait(false) ?? throw Interfered();
         if (current.Epoch != fenced.Epoch)
@@ -123,9 +130,12 @@ internal sealed class Restorer(
         // The program is fenced, so no further call can start.
         IReadOnlyList<long> started = await store.PendingCalls.ListStartedAsync(fenced.Instance).ConfigureAwait(false);
         var request = new RestorePast(history, past.Snapshot, [.. started], change, now);
-        (RuntimeCommit taken, bool hasLostEntries) = await tools
+        // The program is out of service meanwhile, so this request waits for neither fuel nor memory.
+        PastRestored answer = await new TenantTools(node.Workers, tenant)
             .AskAsync<PastRestored>(request, CancellationToken.None)
             .ConfigureAwait(false);
+        _copies.Charge(tenant, Math.Clamp(answer.Fuel, 0, StepCheck.MaxIncrease));
+        (RuntimeCommit taken, bool hasLostEntries) = answer;
         if (StepCheck.Check(taken, stored) is { } violation)
             throw new InvalidDataException($"The worker's answer is impossible: {violation}.");
         if (hasLostEntries)

@@ -71,7 +71,11 @@ internal sealed class Webhooks(ClientContext context)
         SecretKeys? cipher =
             secrets.Keys.Count > 0 ? await GetCipherAsync(node, cancellationToken).ConfigureAwait(false) : null;
         long? maxBytes = (await node.Tenants.GetAsync(tenant).ConfigureAwait(false)).Limits.MaxStoredBytes;
-        Task<StoredSecret> writing = store.Webhooks.SetAsync(tenant, name, Make, maxBytes);
+        Task<StoredSecret> writing = context.Audit.RecordAsync(
+            tenant,
+            $"set the webhook {name}, verified by {scheme.Verify}",
+            store.Webhooks.SetAsync(tenant, name, Make, maxBytes)
+        );
         return new Webhook(await AnnounceAsync(tenant, writing).WaitAsync(cancellationToken).ConfigureAwait(false));
 
         StoredSecret Make(string? path)
@@ -87,7 +91,11 @@ internal sealed class Webhooks(ClientContext context)
     {
         Names.ValidateLabel(name, nameof(name), "A webhook's name");
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        Task<bool> deleting = store.Webhooks.DeleteAsync(tenant, name);
+        Task<bool> deleting = context.Audit.RecordAsync(
+            tenant,
+            $"delete the webhook {name}",
+            store.Webhooks.DeleteAsync(tenant, name)
+        );
         return await AnnounceAsync(tenant, deleting).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 

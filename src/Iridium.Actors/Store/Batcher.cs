@@ -1,3 +1,4 @@
+using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Store.Sql;
 
 namespace Iridium.Actors.Store;
@@ -34,6 +35,8 @@ internal sealed class Batcher<TItem, TResult>(SqlDatabase database, int lanes, F
 
     private async Task RunLaneAsync()
     {
+        // A lane serves all tenants, so it must not wait for the permits of the one that has started it.
+        RequestMeter.Exempt();
         while (TakeBatchOrFreeLane() is { } batch)
             await RunBatchAsync(batch).ConfigureAwait(false);
     }

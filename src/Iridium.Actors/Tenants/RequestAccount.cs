@@ -29,6 +29,13 @@ internal sealed class RequestAccount(string tenant)
     public RequestTurns.Party Party { get; } = new();
 
     /// <summary>
+    /// Its deliveries, timers, jobs and live queries. They wait apart from its requests, so that a backlog of events
+    /// delays neither the acknowledgment of the next one nor the request that pauses them.
+    /// </summary>
+    public RequestTurns.Party Background =>
+        LazyInitializer.EnsureInitialized(ref field, () => new RequestTurns.Party { Principal = Party });
+
+    /// <summary>
     /// Its large results, while they are fetched from a worker, another node or the store, while they are converted,
     /// and while their clients read them.
     /// </summary>

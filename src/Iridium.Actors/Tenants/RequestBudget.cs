@@ -3,13 +3,14 @@ using Iridium.Actors.Diagnostics;
 namespace Iridium.Actors.Tenants;
 
 /// <summary>
-/// Divides what a node has for requests among the tenants' accounts: places, memory and time. It is thread-safe.
+/// Divides what a node has for requests and background work among the tenants' accounts: places, memory and time. It
+/// is thread-safe.
 /// </summary>
 /// <remarks>
 /// The last quarter of the places and of the memory is only for tenants that use little, so that even several greedy
 /// tenants leave room for the others.
 /// </remarks>
-internal sealed class RequestBudget(TimeProvider time)
+internal sealed class RequestBudget(NodeEnvironment environment)
 {
     /// <summary>A tenant uses little while it has no more than one in this many of the places or bytes.</summary>
     private const int SmallFraction = 64;
@@ -25,10 +26,30 @@ internal sealed class RequestBudget(TimeProvider time)
     /// <summary>The account of all who have no identity, or whose tenant is not known yet.</summary>
     public RequestAccount Anonymous { get; } = new("");
 
-    /// <remarks>They share real CPU time, so they follow the real clock even where programs do not.</remarks>
-    public RequestTurns Turns { get; } = new(TimeProvider.System, Environment.ProcessorCount);
+    public RequestTurns Turns { get; } = new(environment.Time, environment.Cores);
 
-    public TimeProvider Time => time;
+    public TimeProvider Time => environment.Time;
+
+    /// <inheritdoc cref="NodeEnvironment.MeasuresCpu"/>
+    public bool MeasuresCpu => environment.MeasuresCpu;
+
+    /// <summary>Runs work outside any request in a turn of its tenant, and charges it like a request.</summary>
+    /// <remarks>It waits as long as it takes, so the caller must bound how much of a tenant's work it starts.</remarks>
+    /// <param name="unmetered">The CPU time that the work causes in actors, where no meter follows it.</param>
+    public async Task<T> RunInBackgroundAsync<T>(
+        RequestAccount account,
+        Func<Task<T>> work,
+        TimeSpan unmetered = default,
+        CancellationToken cancellationToken = default
+    )
+    {
+        using var ticket = new RequestTicket(this, account, maxBytes: 0) { IsBackground = true };
+        Turns.NotePresence(account.Background);
+        await ticket.TakeTurnAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        account.Background.Spend(unmetered);
+        ticket.Measure();
+        return await work().ConfigureAwait(false);
+    }
 
     /// <summary>Takes a place for a request.</summary>
     public bool TryEnter(RequestAccount account, int maxOwn, int maxTotal)

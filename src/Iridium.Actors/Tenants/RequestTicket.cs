@@ -20,15 +20,17 @@ internal sealed class RequestTicket(RequestBudget budget, RequestAccount account
 
     public RequestAccount Account => account;
 
-    /// <summary>False for work that the node does on behalf of requests, which have the places.</summary>
-    public bool HasPlace { get; init; } = true;
+    /// <summary>Whether it is for <see cref="RequestAccount.Background"/> work, which takes no place.</summary>
+    public bool IsBackground { get; init; }
 
     public bool IsFollower { get; private set; }
 
     /// <summary>The memory that it has reserved.</summary>
     public long Bytes { get; private set; }
 
-    private RequestTurns.Turn Turn => field ??= new(account.Party, this);
+    private RequestTurns.Party Party => IsBackground ? account.Background : account.Party;
+
+    private RequestTurns.Turn Turn => field ??= new(Party, this);
 
     public override Task TakeTurnAsync() => HasEnded ? Task.CompletedTask : budget.Turns.StartAsync(Turn);
 
@@ -70,7 +72,7 @@ internal sealed class RequestTicket(RequestBudget budget, RequestAccount account
         await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         TimeSpan duration = budget.Time.GetElapsedTime(began);
         account.CountRead(duration);
-        account.Party.Spend(duration);
+        Party.Spend(duration);
         return await reading.ConfigureAwait(false);
     }
 
@@ -81,7 +83,7 @@ internal sealed class RequestTicket(RequestBudget budget, RequestAccount account
         TryResize(0);
         if (IsFollower)
             budget.Unfollow(account);
-        else if (HasPlace)
+        else if (!IsBackground)
             budget.Leave(account);
         Telemetry.RecordRequest(account.Tenant, TimeSpan.FromTicks(_cpuTicks));
     }
@@ -90,7 +92,8 @@ internal sealed class RequestTicket(RequestBudget budget, RequestAccount account
     {
         Interlocked.Add(ref _cpuTicks, used.Ticks);
         account.CountCpu(used);
-        account.Party.Spend(used);
+        if (budget.MeasuresCpu)
+            Party.Spend(used);
     }
 
     /// <summary>A request that is within all other limits can run as its tenant's only large one.</summary>

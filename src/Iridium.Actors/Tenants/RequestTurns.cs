@@ -48,6 +48,7 @@ internal sealed class RequestTurns(TimeProvider time, int cores)
     /// <summary>Notes that a party uses the node, so that the others keep its queues short for a while.</summary>
     public void NotePresence(Party party)
     {
+        party = party.Principal ?? party;
         if (_latest != party && Interlocked.Exchange(ref _latest, party) is not null)
             Volatile.Write(ref _sharedUntil, time.GetTimestamp() + Presence.Seconds * time.TimestampFrequency);
     }
@@ -173,7 +174,7 @@ internal sealed class RequestTurns(TimeProvider time, int cores)
         }
     }
 
-    /// <summary>A tenant, the operators, or all who have no identity.</summary>
+    /// <summary>A tenant's requests or its background work, the operators, or all who have no identity.</summary>
     public sealed class Party
     {
         /// <summary>The average follows this many turns. One very costly turn gives the full weight.</summary>
@@ -181,6 +182,9 @@ internal sealed class RequestTurns(TimeProvider time, int cores)
 
         private long _spentTicks;
         private double _averageCost;
+
+        /// <summary>The party that it works for, and so is alone with; otherwise null.</summary>
+        public Party? Principal { get; init; }
 
         internal LinkedList<Turn> Waiting { get; } = [];
 

@@ -19,6 +19,10 @@ internal sealed class Tenant
     /// <summary>A new heap limit needs a new worker, so limits are rounded to absorb small changes.</summary>
     private const long HeapSteps = 256 << 20;
 
+    /// <summary>How soon work that waits for fuel notices that the limit has changed.</summary>
+    private static readonly TimeSpan MaxFuelPause = TimeSpan.FromSeconds(1);
+
+    private readonly SemaphoreSlim _paying = new(1);
     private readonly IridiumOptions _options;
     private readonly long _budgetBytes;
     private TenantLimits _configured = new();
@@ -226,6 +230,24 @@ internal sealed class Tenant
         {
             // During an outage, the last count applies.
         }
+    }
+
+    /// <summary>Charges CPU time that the node spends on the tenant's events to its fuel per second.</summary>
+    public void Pay(TimeSpan work) => FuelRate?.Spend(work.TotalSeconds / SecondsPerFuel);
+
+    /// <summary>Like <see cref="Pay"/>, but first waits until the fuel that is owed now has been paid off.</summary>
+    /// <remarks>
+    /// Payers wait one at a time, or a backlog would run up a debt that stops the tenant's programs for minutes. None
+    /// waits for a later debt, or a program that never rests would keep all events out.
+    /// </remarks>
+    public async ValueTask PayAsync(TimeSpan work)
+    {
+        if (FuelRate is not { } rate)
+            return;
+        using var turn = await SemaphoreTurn.TakeAsync(_paying, CancellationToken.None).ConfigureAwait(false);
+        for (TimeSpan owed = rate.Delay; owed > TimeSpan.Zero && FuelRate == rate; owed -= MaxFuelPause)
+            await Task.Delay(owed < MaxFuelPause ? owed : MaxFuelPause, Environment.Time).ConfigureAwait(false);
+        Pay(work);
     }
 
     public void CountRuns(IEnumerable<ProgramRun> runs)

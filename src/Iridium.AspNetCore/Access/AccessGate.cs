@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Security.Claims;
+using Iridium.Actors.Diagnostics;
 using Iridium.AspNetCore.Responses;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.Extensions.Options;
@@ -22,7 +23,7 @@ internal sealed class AccessGate
         _throttle = throttle;
         _options = services.GetRequiredService<IOptions<IridiumApiOptions>>().Value;
         _tokens = services.GetService<TokenCache>();
-        Audit = ActivatorUtilities.GetServiceOrCreateInstance<AuditLog>(services);
+        Audit = services.GetRequiredService<AuditLog>();
         AuthorizationOptions authorization = services.GetRequiredService<IOptions<AuthorizationOptions>>().Value;
         foreach ((IridiumRoles role, _, string name) in RoleNames.All)
             if (authorization.GetPolicy(name) is { } policy)
@@ -72,11 +73,14 @@ internal sealed class AccessGate
                     $"This identity is bound to the tenant {string.Join(", ", caller.BoundTenants)}, and cannot "
                         + $"access another."
                 );
+            // The default tenant is the operators' own.
+            bool isOutsider = !caller.IsBound && !isClusterWide && caller.Tenant != ProgramId.DefaultTenant;
+            context.Features.Set(new RequestAudit(Audit, context, caller) { IsNotable = isOutsider });
             return caller;
         }
         catch (ApiProblem problem)
         {
-            Audit.Rejected(context, caller?.Name, caller?.Tenant, problem);
+            new RequestAudit(Audit, context, caller).Reject(problem);
             // It is forbidden also if its claim is not the name of a tenant.
             if (caller is null or { IsBound: true } or { HasNoTenant: true })
                 await _throttle(context, caller?.BoundTenants.FirstOrDefault())
@@ -103,7 +107,10 @@ internal sealed class AccessGate
         if (_tokens is not null && TokenCache.SecretOf(context.Request) is { } secret)
         {
             AccessToken token = await _tokens.ValidateAsync(secret) ?? throw ApiProblem.InvalidToken();
-            return NewCaller(TokenHandler.NameOf(token), token.Roles, token.Tenant is null ? [] : [token.Tenant]);
+            return NewCaller(TokenHandler.NameOf(token), token.Roles, token.Tenant is null ? [] : [token.Tenant]) with
+            {
+                Token = token,
+            };
         }
 
         Endpoint? endpoint = context.GetEndpoint();

@@ -53,6 +53,14 @@ internal static class RequestOrigin
             && !allowed.Contains(origin, StringComparer.OrdinalIgnoreCase);
     }
 
+    /// <summary>Whether the browser uses HTTPS, even behind a proxy that ends TLS.</summary>
+    /// <remarks>Anyone can send these headers, but they only make that sender's own cookie stricter.</remarks>
+    public static bool IsHttpsInBrowser(HttpRequest request) =>
+        request.IsHttps
+        || $"{request.Headers.Origin}".StartsWith("https://", StringComparison.OrdinalIgnoreCase)
+        || $"{request.Headers["X-Forwarded-Proto"]}".StartsWith("https", StringComparison.OrdinalIgnoreCase)
+        || $"{request.Headers["Forwarded"]}".Contains("proto=https", StringComparison.OrdinalIgnoreCase);
+
     private static bool IsLoopback(IPAddress address) =>
         IPAddress.IsLoopback(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address);
 }

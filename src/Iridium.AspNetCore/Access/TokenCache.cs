@@ -30,6 +30,8 @@ internal sealed class TokenCache(IServiceProvider services, TimeProvider? time =
     private Entry<bool>? _any;
     private int _generation;
 
+    private delegate Task<AccessToken?> TokenReader(string key, CancellationToken cancellationToken);
+
     private sealed record Entry<T>(T Value, long ReadAt, int Generation)
     {
         public CacheRefresh? Refresh { get; set; }
@@ -52,23 +54,11 @@ internal sealed class TokenCache(IServiceProvider services, TimeProvider? time =
         return secret.StartsWith(IssuedToken.SecretPrefix, StringComparison.Ordinal) ? secret : null;
     }
 
-    public async ValueTask<AccessToken?> ValidateAsync(string secret)
-    {
-        RequestMeter.Exempt();
-        Entry<AccessToken?>? known = _valid.GetValueOrDefault(secret);
-        Entry<AccessToken?> entry = await RefreshAsync(known, cancellation =>
-            known is null ? LookUpAsync(secret, cancellation) : Tokens.ValidateAsync(secret, cancellation)
-        );
-        if (entry.Value is null)
-            _valid.TryRemove(secret, out _);
-        else if (!ReferenceEquals(entry, known))
-        {
-            if (known is null && _valid.Count >= MaxEntries)
-                _valid.Clear();
-            _valid[secret] = entry;
-        }
-        return entry.Value?.ExpiresAt <= _time.GetUtcNow() ? null : entry.Value;
-    }
+    public ValueTask<AccessToken?> ValidateAsync(string secret) => FindAsync(secret, Tokens.ValidateAsync);
+
+    /// <summary>Returns whether the token with an id exists, and is neither revoked nor expired.</summary>
+    public async ValueTask<bool> IsValidAsync(string id) =>
+        await FindAsync(id, ((IridiumTokens)Tokens).FindUnrevokedAsync) is not null;
 
     /// <summary>Whether a token has ever been created. Revoking all tokens does not open the API again.</summary>
     public async ValueTask<bool> AnyAsync()
@@ -85,13 +75,32 @@ internal sealed class TokenCache(IServiceProvider services, TimeProvider? time =
     /// <summary>Makes a change through this node take effect at once.</summary>
     public void Invalidate() => Interlocked.Increment(ref _generation);
 
+    /// <param name="key">A secret or an id. No id begins as a secret does.</param>
+    private async ValueTask<AccessToken?> FindAsync(string key, TokenReader read)
+    {
+        RequestMeter.Exempt();
+        Entry<AccessToken?>? known = _valid.GetValueOrDefault(key);
+        Entry<AccessToken?> entry = await RefreshAsync(known, cancellation =>
+            known is null ? LookUpAsync(key, read, cancellation) : read(key, cancellation)
+        );
+        if (entry.Value is null)
+            _valid.TryRemove(key, out _);
+        else if (!ReferenceEquals(entry, known))
+        {
+            if (known is null && _valid.Count >= MaxEntries)
+                _valid.Clear();
+            _valid[key] = entry;
+        }
+        return entry.Value?.ExpiresAt <= _time.GetUtcNow() ? null : entry.Value;
+    }
+
     /// <summary>
     /// Anyone can send unknown tokens, and a flood of them must not take the store's connections from the programs.
     /// </summary>
-    private async Task<AccessToken?> LookUpAsync(string secret, CancellationToken cancellationToken)
+    private async Task<AccessToken?> LookUpAsync(string key, TokenReader read, CancellationToken cancellationToken)
     {
         using var turn = await SemaphoreTurn.TakeAsync(_lookups, cancellationToken);
-        return await Tokens.ValidateAsync(secret, cancellationToken);
+        return await read(key, cancellationToken);
     }
 
     private ValueTask<Entry<T>> RefreshAsync<T>(Entry<T>? known, Func<CancellationToken, Task<T>> read)

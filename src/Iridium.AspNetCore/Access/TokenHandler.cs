@@ -1,4 +1,5 @@
 using System.Security.Claims;
+using Iridium.Actors.Diagnostics;
 using Iridium.AspNetCore.Responses;
 using Microsoft.AspNetCore.Authentication;
 
@@ -51,7 +52,8 @@ internal sealed class TokenHandler(TokenCache tokens, AuditLog audit, IAuthentic
 
     private async Task RejectAsync(ApiProblem problem)
     {
-        audit.Rejected(_context, _context.User.Identity?.Name, tenant: null, problem);
+        IridiumCaller? caller = _context.User.Identity?.Name is { } name ? new(name, IridiumRoles.None, "-", []) : null;
+        new RequestAudit(audit, _context, caller).Reject(problem);
         if (_context.Response.HasStarted)
             return;
         // A policy with several schemes challenges each in turn, and a body would keep the later ones from setting

@@ -1,5 +1,7 @@
 using System.Threading.RateLimiting;
+using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Tenants;
+using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Responses;
 using Microsoft.Extensions.Options;
 
@@ -41,6 +43,7 @@ internal sealed class Admission(IServiceProvider services)
         connection?.IsBusy = true;
         connection?.AssignTo(account.Tenant);
         Stream response = context.Response.Body;
+        RequestAudit? audit = context.Features.Get<RequestAudit>();
         try
         {
             if (!budget.TryEnter(account, Options.MaxConcurrentRequestsPerTenant, Options.MaxConcurrentRequests))
@@ -53,8 +56,10 @@ internal sealed class Admission(IServiceProvider services)
                 await WaitAsync("NodeTime", turn.WaitAsync, aborted);
             using var abort = new ThrottledAbort(context, () => ThrottleAsync(account.Party, CancellationToken.None));
             ticket.Measure();
-            context.Response.Body = new ChargedResponse(context, response, ticket, _time);
+            context.Response.Body = new ChargedResponse(context, response, ticket, _time) { Audit = audit };
+            AuditScope.Current = audit?.Scope;
             await serve(ticket);
+            audit?.Complete();
         }
         catch (ApiProblem rejected) when (rejected.Limit is { } limit)
         {

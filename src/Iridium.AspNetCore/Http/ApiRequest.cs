@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using Iridium.Actors.Tenants;
+using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Responses;
 using Iridium.Palladium.Errors;
 using Microsoft.AspNetCore.Http.Features;
@@ -45,8 +46,7 @@ internal sealed class ApiRequest(
     /// <summary>Cancelled when the client disconnects or the deadline passes.</summary>
     public CancellationToken Cancellation => _deadline.Token;
 
-    /// <summary>What the request changed, for the audit log, if its path does not say.</summary>
-    public string? AuditDetail { get; set; }
+    public RequestAudit Audit => context.Features.GetRequiredFeature<RequestAudit>();
 
     /// <summary>The size of the JSON body that has been read.</summary>
     public long BodyBytes { get; set; }

@@ -49,7 +49,7 @@ internal sealed record ApiRoute(string Name, string Method, string Pattern, Irid
     /// <summary>Whether the route is closed to identities that are bound to a tenant.</summary>
     public bool IsClusterWide { get; private init; }
 
-    /// <summary>Whether the route is a program's ordinary traffic, which is audited only at the debug level.</summary>
+    /// <summary>Whether the route is a program's ordinary traffic, which its own tenant sends unaudited.</summary>
     public bool IsTraffic { get; private init; }
 
     /// <summary>Whether the route compiles or replays, so that only a few of a tenant's run at once.</summary>
@@ -133,6 +133,9 @@ internal sealed record ApiRoute(string Name, string Method, string Pattern, Irid
 /// <param name="Name">What the audit log calls the sender.</param>
 internal record Guest(string Tenant, string Name)
 {
+    /// <summary>Whether the audit log has the requests that are not refused too.</summary>
+    public virtual bool IsAudited => false;
+
     /// <summary>Throws an <c>ApiProblem</c> if its URL is no longer valid. A stream asks again and again.</summary>
     public virtual ValueTask RequireValidAsync() => ValueTask.CompletedTask;
 

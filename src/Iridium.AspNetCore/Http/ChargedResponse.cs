@@ -1,5 +1,6 @@
 using Iridium.Actors.Routing;
 using Iridium.Actors.Tenants;
+using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Responses;
 
 namespace Iridium.AspNetCore.Http;
@@ -29,6 +30,9 @@ internal sealed class ChargedResponse(HttpContext context, Stream inner, Request
     /// </summary>
     private static readonly TimeSpan StallTime = TimeSpan.FromSeconds(5);
 
+    /// <summary>A stream can stay open for hours, so its entry cannot wait for its end.</summary>
+    public RequestAudit? Audit { get; init; }
+
     public override bool CanRead => false;
 
     public override bool CanSeek => false;
@@ -49,6 +53,7 @@ internal sealed class ChargedResponse(HttpContext context, Stream inner, Request
         CancellationToken cancellationToken = default
     )
     {
+        Audit?.Complete();
         if (ticket.IsFollower)
         {
             await WriteToFollowerAsync(buffer, cancellationToken);

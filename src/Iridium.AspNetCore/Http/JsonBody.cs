@@ -56,10 +56,14 @@ internal static class JsonBody
     }
 
     /// <summary>Reads the body as the arguments of a call.</summary>
-    public static async Task<JsonArguments> ReadArgumentsAsync(ApiRequest request)
+    /// <param name="limit">The name of <paramref name="maxBytes"/>.</param>
+    public static async Task<JsonArguments> ReadArgumentsAsync(
+        ApiRequest request,
+        int? maxBytes = null,
+        string limit = nameof(IridiumApiOptions.MaxBodyBytes)
+    )
     {
-        const string Limit = nameof(IridiumApiOptions.MaxBodyBytes);
-        using JsonDocument? body = await ReadAsync(request, request.Options.MaxBodyBytes, Limit);
+        using JsonDocument? body = await ReadAsync(request, maxBytes ?? request.Options.MaxBodyBytes, limit);
         return new JsonArguments(body?.RootElement ?? default);
     }
 

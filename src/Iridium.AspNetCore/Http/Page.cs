@@ -1,3 +1,6 @@
+using System.Text.Json;
+using Iridium.AspNetCore.Responses;
+
 namespace Iridium.AspNetCore.Http;
 
 /// <summary>A part of a list.</summary>
@@ -26,20 +29,15 @@ internal static class Page
     public static int SizeOf(ApiRequest request) => (int)(request.Number(Limit, 1, MaxSize) ?? DefaultSize);
 
     /// <param name="items">The list from the page's first item on.</param>
-    /// <param name="bytesOf">Returns the size of an item that can be large.</param>
-    public static async Task<Page<T>> TakeAsync<T>(
-        ApiRequest request,
-        IAsyncEnumerable<T> items,
-        Func<T, string> keyOf,
-        Func<T, int>? bytesOf = null
-    )
+    public static async Task<Page<T>> TakeAsync<T>(ApiRequest request, IAsyncEnumerable<T> items, Func<T, string> keyOf)
     {
         int limit = SizeOf(request);
         List<T> page = [];
         long bytes = 0;
         await foreach (T item in items.WithCancellation(request.Cancellation))
         {
-            bytes += bytesOf?.Invoke(item) ?? 0;
+            // Every item is measured, so that a list cannot be forgotten when its items come to hold a tenant's data.
+            bytes += JsonSerializer.SerializeToUtf8Bytes(item, ApiJson.Options).Length;
             if (page.Count == limit || (page.Count > 0 && bytes > MaxBytes))
                 return new Page<T>(page, keyOf(page[^1]));
             page.Add(item);

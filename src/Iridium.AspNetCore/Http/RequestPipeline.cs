@@ -23,6 +23,7 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
         IridiumCaller? caller = null;
         Guest? guest = null;
         ApiRequest? request = null;
+        RequestAudit? audit = null;
         try
         {
             ApiJson.ProtectResponse(context.Response);
@@ -32,15 +33,24 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
             {
                 guest = await _admission.IdentifyAsync(context, identify);
                 caller = new IridiumCaller(guest.Name, IridiumRoles.None, guest.Tenant, [guest.Tenant]);
+                // A tenant can make any number of links, so all its guests have one share of the log.
+                context.Features.Set(
+                    new RequestAudit(_gate.Audit, context, caller) { Source = $"guests of {guest.Tenant}" }
+                );
             }
             else
                 caller = await _gate.AuthorizeAsync(context, route.Roles, route.IsClusterWide, named);
+            audit = context.Features.GetRequiredFeature<RequestAudit>();
+            audit.IsNotable |= guest?.IsAudited ?? (route.Method != HttpMethods.Get && !route.IsTraffic);
             // An operator must be able to inspect and suspend a tenant whose own requests fill its account.
             bool isOperating = route.IsClusterWide || (named is not null && !caller.IsBound);
             await _admission.RunAsync(context, isOperating ? null : caller.Tenant, route.IsCostly, ServeAsync);
         }
         catch (Exception failure) when (!BreaksArchive(failure))
         {
+            // The gate records its own refusals. This is a URL that is forged or no longer valid.
+            if (route.Identify is not null && guest is null && failure is ApiProblem { Status: < 500 } refusal)
+                new RequestAudit(_gate.Audit, context, caller: null).Reject(refusal);
             // A forger waits among those without an identity, and leaves the tenant's places to genuine senders.
             if (IsForged(failure))
                 await _admission.ThrottleAsync(context, tenant: null);
@@ -49,13 +59,7 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
         finally
         {
             request?.Dispose();
-            if (caller is not null && route.Method != HttpMethods.Get)
-                _gate.Audit.Changed(
-                    context,
-                    route.IsTraffic ? LogLevel.Debug : LogLevel.Information,
-                    caller,
-                    request?.AuditDetail
-                );
+            audit?.Complete();
         }
 
         // A problem can be as large as a result, so it is written while the request is still charged.
@@ -124,6 +128,8 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
         else
         {
             ApiProblem problem = ProblemOf(context, failure, caller);
+            if (caller is not null && problem.Status is 401 or 403 or 410)
+                context.Features.Get<RequestAudit>()?.Reject(problem);
             if (ticket is not null && problem.Limit is { } limit)
             {
                 ticket.EndTurn();

@@ -109,11 +109,8 @@ internal static class BatchRoutes
 
     private static async Task<JobDescription> StartAsync(ApiRequest request, BatchBody body)
     {
-        request.AuditDetail = $"{ApiRequest.Shorten(body.Action)} {ApiRequest.Shorten(body.Deployment)}";
         Batch batch = await ReadAsync(request, body) with { IdempotencyKey = request.Text(IdempotencyKey) };
         JobDescription job = await request.Client.Jobs.StartAsync(batch, request.Cancellation);
-        string function = job.Function is null ? "" : $" {job.Function}()";
-        request.AuditDetail = $"job {job.Id}: {request.AuditDetail}{function}, {job.Filter ?? "all programs"}";
         request.Context.Response.Headers.Location = $"{request.BasePath}/jobs/{job.Id}";
         return job;
     }

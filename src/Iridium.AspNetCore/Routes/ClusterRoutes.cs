@@ -137,7 +137,6 @@ internal sealed class ClusterRoutes(IServiceProvider services)
 
     private Task<JoinResult> JoinAsync(ApiRequest request, JoinRequest target)
     {
-        request.AuditDetail = target.Address;
         if (
             !Uri.TryCreate($"tcp://{HostAndPort(target.Address)}", UriKind.Absolute, out Uri? peer)
             || peer is not { Port: > 0, PathAndQuery: "/" }
@@ -159,14 +158,13 @@ internal sealed class ClusterRoutes(IServiceProvider services)
             ?? throw ApiProblem.NotFound(
                 $"'{ApiRequest.Shorten(node)}' is not a member. Give a member's alias, its address, or its host:port."
             );
-        request.AuditDetail = member.Address;
+        request.Audit.Detail = member.Address;
         change(Address.Parse(member.Address));
         return new MemberAddress(member.Address);
     }
 
     private Task DrainAsync(ApiRequest request, NodeRequest target)
     {
-        request.AuditDetail = target.Node;
         request.RenewDeadline(DrainTimeout);
         return Node.DrainAsync(target.Node, request.Cancellation);
     }

@@ -117,7 +117,6 @@ internal static class DeploymentRoutes
 
     private static async Task<Deployment> SetStateAsync(ApiRequest request, StateRequest body)
     {
-        request.AuditDetail = body.State.ToName();
         DeploymentHandle handle = RolloutRoutes.HandleOf(request);
         return ForCaller(request, await handle.SetStateAsync(body.State, Authorize, request.Cancellation));
 
@@ -191,7 +190,6 @@ internal static class DeploymentRoutes
     {
         (string name, ProgramSource source, DeployOptions options) = await ReadAsync(request);
         Deployment deployment = await request.Client.DeployAsync(name, source, options, request.Cancellation);
-        request.AuditDetail = $"version {deployment.Version}";
         if (deployment.IsNew)
             request.Context.Response.StatusCode = StatusCodes.Status201Created;
         return new DeployResult(deployment, [.. deployment.Warnings.Select(SourceProblem.From)]);

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
 using Iridium.Client.Http;
@@ -71,12 +70,8 @@ internal static class EventRoutes
             request.Context.Response.Headers[CancelledHeader] = $"{count}";
     }
 
-    private static async Task<Erasure> EraseAsync(ApiRequest request)
-    {
-        long count = await request.Client.EraseSubjectAsync(request.Segment("subject"), request.Cancellation);
-        request.AuditDetail = $"{count} events";
-        return new Erasure(count);
-    }
+    private static async Task<Erasure> EraseAsync(ApiRequest request) =>
+        new(await request.Client.EraseSubjectAsync(request.Segment("subject"), request.Cancellation));
 
     private static async Task ReceiveAsync(ApiRequest request)
     {
@@ -116,20 +111,13 @@ internal static class EventRoutes
             Waiting = request.Flag(Waiting),
             After = request.Number(Page.After, 0, long.MaxValue) ?? 0,
         };
-        return Page.TakeAsync(
-            request,
-            request.Client.ListEventsAsync(query, request.Cancellation),
-            logged => $"{logged.Number}",
-            logged => logged.Data is { } data ? JsonMarshal.GetRawUtf8Value(data).Length : 0
+        return Page.TakeAsync(request, request.Client.ListEventsAsync(query, request.Cancellation), logged =>
+            $"{logged.Number}"
         );
     }
 
-    private static async Task<Discarded> DiscardAsync(ApiRequest request)
-    {
-        long count = await request.Client.DiscardEventsAsync(QueryOf(request), request.Cancellation);
-        request.AuditDetail = $"{count} events";
-        return new Discarded(count);
-    }
+    private static async Task<Discarded> DiscardAsync(ApiRequest request) =>
+        new(await request.Client.DiscardEventsAsync(QueryOf(request), request.Cancellation));
 
     private static EventQuery QueryOf(ApiRequest request) =>
         new()

@@ -64,7 +64,6 @@ internal sealed class JobRoutes(IServiceProvider services)
     {
         bool waits = request.Text(Wait) is null || request.Flag(Wait);
         JobDescription job = await start((int?)request.Number(Rate, 1, MaxRate));
-        request.AuditDetail = $"job {job.Id}";
         request.Context.Response.Headers.Location = $"{request.BasePath}/jobs/{job.Id}";
         EventRoutes.ReportCancelled(request, job.CancelledEvents);
         if (waits)

@@ -1,10 +1,13 @@
 using System.Text.Json;
 using Iridium.Actors.Activations;
+using Iridium.Actors.Tenants;
+using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
 using Iridium.Client.Http;
 using Iridium.Runtime.Programs;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Options;
 using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
@@ -12,6 +15,14 @@ namespace Iridium.AspNetCore.Routes;
 /// <summary>Making, using and revoking links.</summary>
 internal sealed class LinkRoutes(IServiceProvider services)
 {
+    private const string BodyLimit = nameof(IridiumApiOptions.MaxLinkBodyBytes);
+
+    /// <summary>A link whose bucket is dropped for newer ones of its tenant only gets a new burst.</summary>
+    private readonly FairCache<TokenBucket> _uses = new(maxBytes: 8 << 20, _ => 400);
+
+    /// <summary>Another replica can accept tokens although this one does not.</summary>
+    private readonly TokenCache _tokens = services.GetService<TokenCache>() ?? new TokenCache(services);
+
     private ClientContext Node => field ??= services.GetRequiredService<IridiumClient>().Context;
 
     private static ApiProblem Gone => new(410, "link-expired", "This link is no longer valid. Ask for a new one.");
@@ -103,7 +114,9 @@ internal sealed class LinkRoutes(IServiceProvider services)
     private static async Task<JsonArguments> ReadFormAsync(ApiRequest request)
     {
         HttpRequest http = request.Context.Request;
-        http.Body = new MemoryStream((await request.ReadBytesAsync(request.Options.MaxBodyBytes)).ToArray());
+        http.Body = new MemoryStream(
+            (await request.ReadBytesAsync(request.Options.MaxLinkBodyBytes, BodyLimit)).ToArray()
+        );
         try
         {
             // The body is in memory, and a file in it must not be copied to the disk.
@@ -126,9 +139,10 @@ internal sealed class LinkRoutes(IServiceProvider services)
             throw ApiProblem.Forbidden("A link to an expression needs the role read, and one to a function call.");
         TimeSpan? lifetime = body.ExpiresIn is { } time ? Duration.Parse($"{time}", "expiresIn", Duration.Max) : null;
         var id = ProgramId.Parse(request.Client.Tenant, body.Program);
-        request.AuditDetail = $"{id} {body.Function}";
         string api = await request.GetPublicUrlAsync();
-        return new CreatedLink(await new LinkCalls(Node).CreateAsync(id, body, lifetime, api, request.Cancellation));
+        return new CreatedLink(
+            await new LinkCalls(Node).CreateAsync(id, body, lifetime, api, request.Caller.Token, request.Cancellation)
+        );
     }
 
     /// <remarks>
@@ -141,15 +155,31 @@ internal sealed class LinkRoutes(IServiceProvider services)
         LinkIssuer links = (await Node.Node.GetAsync(context.RequestAborted)).Links;
         LinkContent link = await links.OpenAsync($"{context.Request.RouteValues["secret"]}", context.RequestAborted)
             ?? throw ApiProblem.NotFound("There is no such link. Check that all of it was copied.");
-        bool isValid = HttpMethods.IsOptions(context.Request.Method) || await links.IsCurrentAsync(link);
-        return isValid ? new Holder(link, links) : throw Gone;
+        var holder = new Holder(link, links, _tokens);
+        if (!HttpMethods.IsOptions(context.Request.Method))
+            await holder.RequireValidAsync();
+        if (HttpMethods.IsPost(context.Request.Method))
+            CountUse(link);
+        return holder;
+    }
+
+    /// <summary>Whoever has one link must not be able to use up its tenant's rate or storage.</summary>
+    private void CountUse(LinkContent link)
+    {
+        int perMinute = services.GetRequiredService<IOptions<IridiumApiOptions>>().Value.MaxLinkUsesPerMinute;
+        var unused = new TokenBucket(perMinute / 60.0, burst: perMinute, Node.Time);
+        if (!_uses.GetOrAdd(link.Tenant, $"{link.Tenant}/{link.Id:x}", unused).TryTake())
+            throw ApiProblem.Overloaded(
+                nameof(IridiumApiOptions.MaxLinkUsesPerMinute),
+                "This link has been used too often. Retry later."
+            );
     }
 
     private async Task<LinkContent> RequireAliveAsync(ApiRequest request)
     {
         var holder = (Holder)request.Guest!;
         LinkContent link = holder.Link;
-        request.AuditDetail = $"{link.Program} {link.Function}";
+        request.Audit.Detail = link.Describe();
         return await holder.Links.BindAsync(link, request.Cancellation) ?? throw Gone;
     }
 
@@ -175,7 +205,9 @@ internal sealed class LinkRoutes(IServiceProvider services)
             throw new ApiProblem(405, "method-not-allowed", "This link only shows a value. Open it with GET.");
         }
         bool isForm = context.Request.HasFormContentType;
-        JsonArguments arguments = await (isForm ? ReadFormAsync(request) : JsonBody.ReadArgumentsAsync(request));
+        JsonArguments arguments = isForm
+            ? await ReadFormAsync(request)
+            : await JsonBody.ReadArgumentsAsync(request, request.Options.MaxLinkBodyBytes, BodyLimit);
         string? retryKey = request.Text(CallRoutes.IdempotencyKey);
         CallId id = await new LinkCalls(Node).SendAsync(link, arguments, isForm, retryKey, request.Cancellation);
         if (LinkPage.IsWantedBy(context.Request))
@@ -188,13 +220,15 @@ internal sealed class LinkRoutes(IServiceProvider services)
             await request.WriteAsync(new AcceptedCall(id.ToString()));
     }
 
-    private sealed record Holder(LinkContent Link, LinkIssuer Links) : Guest(Link.Tenant, "link")
+    private sealed record Holder(LinkContent Link, LinkIssuer Links, TokenCache Tokens) : Guest(Link.Tenant, "link")
     {
+        public override bool IsAudited => true;
+
         public override ApiProblem Conceal(ApiProblem problem) => LinkRoutes.Conceal(problem);
 
         public override async ValueTask RequireValidAsync()
         {
-            if (!await Links.IsCurrentAsync(Link))
+            if (!await Links.IsCurrentAsync(Link) || (Link.Token.Length > 0 && !await Tokens.IsValidAsync(Link.Token)))
                 throw Gone;
         }
     }

@@ -66,7 +66,7 @@ internal static class PendingRoutes
         PendingResult body = await request.ReadAsync(whenEmpty: new PendingResult());
         IIridiumPendingCalls calls = request.Client.PendingCalls;
         string id = request.Segment("id");
-        return Audit(request, await calls.CompleteAsync(id, body.Result, request.Caller.Name, request.Cancellation));
+        return await calls.CompleteAsync(id, body.Result, request.Caller.Name, request.Cancellation);
     }
 
     private static async Task<PendingCall> FailAsync(ApiRequest request)
@@ -74,13 +74,6 @@ internal static class PendingRoutes
         PendingFailure body = await request.ReadAsync(whenEmpty: new PendingFailure());
         IIridiumPendingCalls calls = request.Client.PendingCalls;
         string id = request.Segment("id");
-        return Audit(request, await calls.FailAsync(id, body.Message, request.Caller.Name, request.Cancellation));
-    }
-
-    /// <remarks>The audit log never has the arguments of a call, and the description can contain them.</remarks>
-    private static PendingCall Audit(ApiRequest request, PendingCall decided)
-    {
-        request.AuditDetail = $"{decided.Function}() of {decided.Program}";
-        return decided;
+        return await calls.FailAsync(id, body.Message, request.Caller.Name, request.Cancellation);
     }
 }

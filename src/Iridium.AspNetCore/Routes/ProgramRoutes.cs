@@ -122,7 +122,6 @@ internal static class ProgramRoutes
     {
         ProgramHandle program = await FindAsync(request);
         long dismissed = await program.DismissFailuresAsync(request.Cancellation);
-        request.AuditDetail = $"{dismissed} failure(s)";
         return new Dismissal(dismissed);
     }
 
@@ -134,11 +133,6 @@ internal static class ProgramRoutes
             throw ApiProblem.BadRequest(
                 "'call' is not a call id. Pass the whole id, or omit it for the latest failure."
             );
-        string how =
-            (body.Again ? "again" : "resume")
-            + (body.RepeatStep ? ", repeat step" : "")
-            + (body.DryRun ? ", dry run" : "");
-        request.AuditDetail = $"{call?.ToString() ?? (body.Waiting ? "waiting calls" : "latest failure")}, {how}";
         var options = new RetryOptions
         {
             Call = call,
@@ -179,16 +173,12 @@ internal static class ProgramRoutes
             await program.CloseInputAsync(request.Cancellation);
     }
 
-    private static async Task MoveAsync(ApiRequest request, NodeRequest target)
-    {
-        request.AuditDetail = $"to {target.Node}";
+    private static async Task MoveAsync(ApiRequest request, NodeRequest target) =>
         await (await FindAsync(request)).MoveAsync(target.Node, request.Cancellation);
-    }
 
     private static async Task<ProgramDescription> RestoreAsync(ApiRequest request, RestoreRequest body)
     {
         RestorePoint point = RestorePoint.Parse(body.To);
-        request.AuditDetail = $"to {point}";
         ProgramHandle program = await FindAsync(request);
         await program.RestoreAsync(point, request.Cancellation);
         return await program.DescribeAsync(request.Cancellation);

@@ -69,9 +69,7 @@ internal static class RateLimitRoutes
     {
         string name = request.Segment("name");
         bool existed = await request.Client.RateLimits.SetAsync(name, tenant, limit, request.Cancellation);
-        if (limit is not null)
-            request.AuditDetail = System.Text.Json.JsonSerializer.Serialize(limit, ApiJson.Options);
-        else if (!existed)
+        if (limit is null && !existed)
             throw ApiProblem.NotFound(
                 $"There is no rate limit '{name}' that an operator has set{(tenant is null ? "" : $" for {tenant}")}."
             );

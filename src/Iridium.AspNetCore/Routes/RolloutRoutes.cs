@@ -44,7 +44,7 @@ internal static class RolloutRoutes
                 .Returns<RolloutRequest, Deployment>(RollbackAsync),
             Post("promote", $"{Deployment}/promote", IridiumRoles.Deploy)
                 .WithSummary("Gives the canary version to all keys.")
-                .Returns(async request => Audit(request, await HandleOf(request).PromoteAsync(request.Cancellation))),
+                .Returns(request => HandleOf(request).PromoteAsync(request.Cancellation)),
             Post("upgrade", $"{Deployment}/upgrade", IridiumRoles.Deploy)
                 .WithSummary(
                     $"Runs a job that upgrades the instances that are behind, including passivated ones.{ProgressNote}"
@@ -127,11 +127,5 @@ internal static class RolloutRoutes
     }
 
     private static async Task<Deployment> RollbackAsync(ApiRequest request, RolloutRequest body) =>
-        Audit(request, await HandleOf(request).RollbackAsync(OptionsOf(request, body), request.Cancellation));
-
-    private static Deployment Audit(ApiRequest request, Deployment deployment)
-    {
-        request.AuditDetail = $"version {deployment.Version}";
-        return deployment;
-    }
+        await HandleOf(request).RollbackAsync(OptionsOf(request, body), request.Cancellation);
 }

@@ -59,7 +59,6 @@ internal static class RunRoutes
     {
         JobDescription job = await TargetOf(request)
             .StartRedeliveryAsync(OptionsOf(request, body), request.Cancellation);
-        request.AuditDetail = $"job {job.Id}{(body.Again ? ", again" : "")}";
         request.Context.Response.Headers.Location = $"{request.BasePath}/jobs/{job.Id}";
         return job;
     }

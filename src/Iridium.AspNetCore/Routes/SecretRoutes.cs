@@ -136,7 +136,6 @@ internal sealed class SecretRoutes(IServiceProvider services)
             OAuth = secret.OAuth,
         };
         await request.Client.Secrets.SetAsync(request.Segment("name"), secret.Value, use, request.Cancellation);
-        request.AuditDetail = $"for {use.Host} ({use.Place})";
     }
 
     private static async Task DeleteAsync(ApiRequest request)

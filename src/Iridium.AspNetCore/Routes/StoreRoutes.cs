@@ -79,9 +79,7 @@ internal sealed class StoreRoutes(IServiceProvider services)
         response.ContentType = BinaryType;
         request.Context.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
         request.RemoveDeadline();
-        request.AuditDetail = "incomplete";
-        ArchiveSummary archive = await request.Client.ExportAsync(response.Body, options, request.Cancellation);
-        request.AuditDetail = $"{archive.Programs} programs";
+        await request.Client.ExportAsync(response.Body, options, request.Cancellation);
     }
 
     /// <summary>Runs an operation without a deadline, and responds with its result or with events.</summary>
@@ -96,8 +94,6 @@ internal sealed class StoreRoutes(IServiceProvider services)
             await request.WriteAsync(await operation(null, request.Cancellation));
             return;
         }
-        // A stream of events has the status 200 even if the operation fails.
-        request.AuditDetail = "incomplete";
         await RolloutRoutes.RespondAsync(request, operation);
     }
 
@@ -118,12 +114,9 @@ internal sealed class StoreRoutes(IServiceProvider services)
         try
         {
             var tenants = services.GetRequiredService<IIridiumTenants>();
-            ImportSummary import = request.Caller.IsBound
+            return request.Caller.IsBound
                 ? await request.Client.ImportAsync(body, progress, cancellationToken)
                 : await tenants.ImportAsync(request.Client.Tenant, body, progress, cancellationToken);
-            request.AuditDetail =
-                $"import {import.Id}, {import.Archive.Programs} programs of tenant {import.Archive.Tenant}";
-            return import;
         }
         catch (IridiumException)
         {
@@ -138,7 +131,6 @@ internal sealed class StoreRoutes(IServiceProvider services)
         var options = new ResumeOptions { Import = request.Text(Import), Deployment = request.Text(Deployment) };
         request.RemoveDeadline();
         long programs = await request.Client.ResumeImportedAsync(options, request.Cancellation);
-        request.AuditDetail = $"{programs} programs";
         return new ResumeResult(programs);
     }
 
@@ -154,13 +146,10 @@ internal sealed class StoreRoutes(IServiceProvider services)
     private Task VerifyAsync(ApiRequest request)
     {
         var options = new VerifyOptions { Tenant = request.Text(Tenant), Repair = request.Flag(Repair) };
-        return RespondAsync(request, async (progress, cancellation) =>
-        {
-            StoreVerification result = await services
+        return RespondAsync(request, (progress, cancellation) =>
+            services
                 .GetRequiredService<IridiumCluster>()
-                .VerifyStoreAsync(options with { Progress = progress }, cancellation);
-            request.AuditDetail = $"{result.Repaired} repaired, {result.Unrepaired} remaining";
-            return result;
-        });
+                .VerifyStoreAsync(options with { Progress = progress }, cancellation)
+        );
     }
 }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
@@ -102,24 +101,17 @@ internal sealed class TenantRoutes(IServiceProvider services)
             request.Cancellation
         );
 
-    private Task SetLimitsAsync(ApiRequest request, TenantLimits limits)
-    {
-        request.AuditDetail = JsonSerializer.Serialize(limits, ApiJson.Options);
-        return Tenants.SetLimitsAsync(request.Client.Tenant, limits, request.Cancellation);
-    }
+    private Task SetLimitsAsync(ApiRequest request, TenantLimits limits) =>
+        Tenants.SetLimitsAsync(request.Client.Tenant, limits, request.Cancellation);
 
-    private Task SetGrantsAsync(ApiRequest request, Grants grants)
-    {
-        request.AuditDetail = ApiRequest.Shorten(JsonSerializer.Serialize(grants, ApiJson.Options), 2000);
-        return Tenants.SetGrantsAsync(request.Client.Tenant, grants, request.Cancellation);
-    }
+    private Task SetGrantsAsync(ApiRequest request, Grants grants) =>
+        Tenants.SetGrantsAsync(request.Client.Tenant, grants, request.Cancellation);
 
     private Task SetIsolationAsync(ApiRequest request, IsolationRequest wanted)
     {
         TenantIsolation? isolation = null;
         if (wanted.Isolation is not null && !TenantIsolation.TryParse(wanted.Isolation, out isolation))
             throw ApiProblem.BadRequest("'isolation' must be dedicated, shared:NAME, in-process or null.");
-        request.AuditDetail = isolation?.ToString() ?? "default";
         return Tenants.SetIsolationAsync(request.Client.Tenant, isolation, request.Cancellation);
     }
 

@@ -18,8 +18,10 @@ internal static class TimelinePages
         IProgramHistory history = await program.OpenHistoryAsync(request.Cancellation);
         var rest = WithCursors(history.GetTimeline(request.Cancellation))
             .SkipWhile(one => one.Position > position || (one.Position == position && one.Count <= seen));
-        var page = await Page.TakeAsync(request, rest.ToAsyncEnumerable(), one =>
-            FormattableString.Invariant($"{one.Position}-{one.Count}")
+        var page = await Page.TakeAsync(
+            request,
+            rest.Select(one => new Placed(one.Entry, one.Position, one.Count)).ToAsyncEnumerable(),
+            one => FormattableString.Invariant($"{one.Position}-{one.Count}")
         );
         return new Page<TimelineEntry>([.. page.Items.Select(one => one.Entry)], page.Next);
     }
@@ -46,4 +48,6 @@ internal static class TimelinePages
         && int.TryParse(second, NumberStyles.None, CultureInfo.InvariantCulture, out int seen)
             ? (position, seen)
         : throw ApiProblem.BadRequest("'after' must be the value of 'next' of the previous page.");
+
+    private sealed record Placed(TimelineEntry Entry, long Position, int Count);
 }

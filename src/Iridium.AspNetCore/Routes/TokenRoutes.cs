@@ -80,9 +80,6 @@ internal sealed class TokenRoutes(IServiceProvider services)
             request.Cancellation
         );
         Cache.Invalidate();
-        request.AuditDetail =
-            $"{TokenHandler.NameOf(issued.Token)}: {string.Join(", ", RoleNames.Of(roles))} for "
-            + $"{wanted.Tenant ?? "all tenants"}";
         return new NewToken(TokenDetails.From(issued.Token), issued.Secret);
     }
 

@@ -107,7 +107,6 @@ internal sealed class WebhookRoutes(IServiceProvider services)
         (string tenant, string name) = (request.Client.Tenant, request.Segment("name"));
         var secrets = new WebhookSecrets(body.Keys ?? [], body.VerifyToken);
         Webhook webhook = await Webhooks.SetAsync(tenant, name, body, secrets, request.Cancellation);
-        request.AuditDetail = $"verified by {body.Verify}";
         return Summarize(request, await request.GetPublicUrlAsync(), webhook);
     }
 

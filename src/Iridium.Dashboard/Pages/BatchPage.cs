@@ -102,7 +102,6 @@ internal static class BatchPage
         // Each preview has its own key, so a second click starts no second job.
         Batch batch = Read(visit) with { IdempotencyKey = visit.Field("key") is { Length: > 0 } key ? key : null };
         JobDescription job = await visit.Client.Jobs.StartAsync(batch, visit.Cancellation);
-        visit.AuditDetail = $"job {job.Id}: {batch.Action} {batch.Query.Deployment} {job.Filter}";
         visit.SetLocation(visit.Link("job", ("id", job.Id)));
         return None;
     }

@@ -133,7 +133,6 @@ internal static class DraftActions
         ProgramSource source = await Draft.ReadAsync(visit);
         DeployOptions options = OptionsOf(visit) with { CanaryPercent = canary };
         Deployment deployed = await visit.Client.DeployAsync(Draft.NameOf(visit), source, options, visit.Cancellation);
-        visit.AuditDetail = $"{deployed.Name} version {deployed.Version}";
         visit.SetLocation(visit.Link("deployment", ("name", deployed.Name)));
         return None;
     }

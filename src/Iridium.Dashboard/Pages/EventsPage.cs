@@ -31,7 +31,7 @@ internal static class EventsPage
     public static async Task<Html> DiscardAsync(Visit visit)
     {
         EventQuery query = QueryOf(visit) with { Id = visit.Text("id") };
-        visit.AuditDetail = Count(await visit.Client.DiscardEventsAsync(query, visit.Cancellation), "event");
+        await visit.Client.DiscardEventsAsync(query, visit.Cancellation);
         visit.SetLocation(visit.Link("events"));
         return None;
     }

@@ -26,7 +26,7 @@ internal static class PendingPage
         object? result = visit.Field("result") is { Length: > 0 } text ? ProgramActions.JsonOrText(text) : null;
         string id = visit.Text("id") ?? "";
         var call = await visit.Client.PendingCalls.CompleteAsync(id, result, visit.Caller.Name, visit.Cancellation);
-        return Confirm(visit, call, call.Kind == PendingCallKind.Approval ? "approved" : "completed");
+        return Done($"The call was {(call.Kind == PendingCallKind.Approval ? "approved" : "completed")}.");
     }
 
     public static async Task<Html> FailAsync(Visit visit)
@@ -34,13 +34,7 @@ internal static class PendingPage
         string message = visit.Field("message");
         string id = visit.Text("id") ?? "";
         var call = await visit.Client.PendingCalls.FailAsync(id, message, visit.Caller.Name, visit.Cancellation);
-        return Confirm(visit, call, call.Kind == PendingCallKind.Approval ? "rejected" : "failed");
-    }
-
-    private static Html Confirm(Visit visit, PendingCall call, string outcome)
-    {
-        visit.AuditDetail = $"{call.Function}() of {call.Program}";
-        return Done($"The call was {outcome}.");
+        return Done($"The call was {(call.Kind == PendingCallKind.Approval ? "rejected" : "failed")}.");
     }
 
     private static Html Render(Visit visit, PendingCall call) =>

@@ -129,7 +129,6 @@ internal static class ProgramActions
         ProgramHandle program = visit.Field("key") is { Length: > 0 } key
             ? visit.Client.GetProgram(visit.Name, key)
             : visit.Program;
-        visit.AuditDetail = program.Id.Name;
         DeploymentInterface code = await InterfaceOfAsync(visit, program.Id.Deployment);
         JsonObject arguments = [];
         FunctionDescription? signature = code.Functions.FirstOrDefault(one => one.Name == function);
@@ -181,7 +180,6 @@ internal static class ProgramActions
 
     public static async Task<Html> MoveAsync(Visit visit)
     {
-        visit.AuditDetail = $"to {visit.Field("to")}";
         await visit.Program.MoveAsync(visit.Field("to"), visit.Cancellation);
         return Done($"The program runs on {visit.Field("to")}.");
     }
@@ -202,7 +200,6 @@ internal static class ProgramActions
     {
         if (!CallId.TryParse(visit.Text("call"), out CallId? call))
             throw new BadHttpRequestException("'call' must be the id of a call.");
-        visit.AuditDetail = call.Program;
         bool isCancelled = await visit.Client.CancelAsync(call, visit.Cancellation);
         return Done($"{(isCancelled ? "The call was cancelled." : "The call had already completed.")}");
     }
@@ -231,7 +228,6 @@ internal static class ProgramActions
 
     public static async Task<Html> RestoreAsync(Visit visit)
     {
-        visit.AuditDetail = $"to {visit.Field("to")}";
         await visit.Program.RestoreAsync(RestorePoint.Parse(visit.Field("to")), visit.Cancellation);
         visit.Site.Histories.Invalidate(visit.Program.Id);
         return Done($"The program was restored.");

@@ -21,7 +21,6 @@ internal static class RollbackActions
             Deployment deployed = await visit
                 .Client.GetDeploymentHandle(visit.Name)
                 .RollbackAsync(DraftActions.OptionsOf(visit), visit.Cancellation);
-            visit.AuditDetail = $"{deployed.Name} version {deployed.Version}";
             return Done($"Version {deployed.Version} has the source of version {deployed.RolledBackTo}.");
         }
         // The instances have changed since the plan was shown. A plan shows their state.

@@ -14,8 +14,7 @@ internal sealed record DashboardRoute(
     Renderer Render,
     IridiumRoles Role,
     string? Title = null,
-    bool IsClusterWide = false,
-    bool IsAudited = false
+    bool IsClusterWide = false
 )
 {
     /// <summary>Whether it only waits for a program. Every other route compiles, replays or renders.</summary>

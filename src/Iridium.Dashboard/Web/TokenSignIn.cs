@@ -1,3 +1,4 @@
+using Iridium.AspNetCore.Access;
 using Microsoft.AspNetCore.Authentication;
 
 namespace Iridium.Dashboard.Web;
@@ -13,10 +14,14 @@ internal static class TokenSignIn
     public static bool IsSignedIn(HttpContext context) => context.Request.Cookies.ContainsKey(Cookie);
 
     /// <summary>Makes the request look as if it had sent the cookie's token in its header.</summary>
-    public static async Task ApplyAsync(HttpContext context)
+    public static Task ApplyAsync(HttpContext context) =>
+        context.Request.Headers.Authorization.Count == 0 && context.Request.Cookies[Cookie] is { } token
+            ? ApplyAsync(context, token)
+            : Task.CompletedTask;
+
+    /// <summary>Makes the request look as if it had sent a token in its header.</summary>
+    public static async Task ApplyAsync(HttpContext context, string token)
     {
-        if (context.Request.Headers.Authorization.Count > 0 || context.Request.Cookies[Cookie] is not { } token)
-            return;
         context.Request.Headers.Authorization = $"Bearer {token}";
         if (token.StartsWith(IssuedToken.SecretPrefix, StringComparison.Ordinal))
             return;
@@ -33,7 +38,8 @@ internal static class TokenSignIn
     }
 
     /// <summary>Sets the cookie, or removes it if the token is empty. The next page checks the token.</summary>
-    public static async Task SubmitAsync(HttpContext context, IridiumDashboardOptions options)
+    /// <returns>The token; null if the form is rejected.</returns>
+    public static async Task<string?> SubmitAsync(HttpContext context, IridiumDashboardOptions options)
     {
         string token;
         try
@@ -45,13 +51,13 @@ internal static class TokenSignIn
         catch (BadHttpRequestException rejected)
         {
             context.Response.StatusCode = rejected.StatusCode;
-            return;
+            return null;
         }
         // Without a path, the browser limits the cookie to the dashboard's folder as it sees it.
         var cookie = new CookieOptions
         {
             HttpOnly = true,
-            Secure = context.Request.IsHttps,
+            Secure = RequestOrigin.IsHttpsInBrowser(context.Request),
             SameSite = SameSiteMode.Lax,
             Path = null,
         };
@@ -65,5 +71,6 @@ internal static class TokenSignIn
             context.Response.Cookies.Delete(Cookie, cookie);
         else
             context.Response.Cookies.Append(Cookie, token, cookie);
+        return token;
     }
 }

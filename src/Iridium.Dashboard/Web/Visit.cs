@@ -50,9 +50,6 @@ internal sealed record Visit(
                 : ProgramId.Parse(Caller.Tenant, Name)
         );
 
-    /// <summary>What the request changed, for the audit log, if its address does not say.</summary>
-    public string? AuditDetail { get; set; }
-
     /// <inheritdoc cref="HistoryCache.UseAsync"/>
     /// <param name="program">Null for the copy in a backtest that the request names.</param>
     public Task<T> UseHistoryAsync<T>(ProgramDescription? program, long? position, Func<IProgramHistory, T> use) =>

@@ -13,13 +13,11 @@ namespace Iridium.Mcp.Server;
 /// has the notebooks of its caller's identity, and the instances of the deployments that are published.
 /// </remarks>
 /// <param name="identity">Selects the notebooks. No other user of the tenant may have the same.</param>
-/// <param name="audit">Writes a decision to the audit log.</param>
 internal sealed class CallerCalls(
     IridiumClient client,
     IridiumCaller caller,
     string identity,
-    IridiumMcpOptions options,
-    Action<string> audit
+    IridiumMcpOptions options
 )
 {
     /// <summary>With the caller's prefix, any name of this length fits in <c>Names.MaxBytes</c>.</summary>
@@ -128,7 +126,6 @@ internal sealed class CallerCalls(
                     ? client.PendingCalls.CompleteAsync(approval, null, caller.Name, cancellationToken)
                     : client.PendingCalls.FailAsync(approval, "the user declined", caller.Name, cancellationToken)
             ).ConfigureAwait(false);
-            audit($"{(isApproved ? "approved" : "rejected")} {approval}: {pending.Function}() of {pending.Program}");
         }
         catch (PendingCallClosedException)
         {

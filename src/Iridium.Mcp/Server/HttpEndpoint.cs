@@ -76,9 +76,7 @@ internal sealed class HttpEndpoint
         try
         {
             IridiumCaller caller = await _access.AuthorizeAsync(context, IridiumRoles.Call);
-            var calls = new CallerCalls(ClientOf(caller), caller, IdentityOf(caller, context.User), _options, change =>
-                _access.LogChange(context, caller, change)
-            );
+            var calls = new CallerCalls(ClientOf(caller), caller, IdentityOf(caller, context.User), _options);
             await _access.AdmitAsync(context, caller.Tenant, MaxBodyBytes, () => ServeAsync(context, calls));
         }
         catch (BadHttpRequestException rejected)

@@ -57,6 +57,7 @@ internal sealed class EndpointServer(WebApplication application) : IAsyncDisposa
             .AddSingleton(node.GetRequiredService<ActorSystem>())
             .AddSingleton(node.GetRequiredService<IridiumClient>())
             .AddSingleton(node.GetRequiredService<IridiumCluster>())
+            .AddSingleton(node.GetRequiredService<IridiumClient>().Context.Audit)
             .AddSingleton(node.GetRequiredService<IIridiumTenants>())
             .AddSingleton(node.GetRequiredService<IIridiumTokens>())
             .AddSingleton(node.GetRequiredService<IOptions<IridiumOptions>>())

@@ -48,7 +48,9 @@ internal sealed class DoctorCommand(
         Check("TLS", CheckCertificate);
         Check("address", () => CheckAddress(config));
         Check("HTTP", () => $"{(new HttpSecurity(settings).UsesHttps ? "https" : "http")}://{settings.Http.Endpoint}");
-        await CheckWorkersAsync(new IridiumOptions().ReadHocon(config));
+        IridiumOptions options = new IridiumOptions().ReadHocon(config);
+        CheckKeys(options.Secrets);
+        await CheckWorkersAsync(options);
         RegisteredNode[] nodes = await CheckStoreAsync();
         await CheckPeersAsync(config, nodes);
         CheckNodes(nodes);
@@ -88,6 +90,18 @@ internal sealed class DoctorCommand(
         PortCheck.FreePort(settings.Server with { Endpoint = new(own.Host, 0) }, "the cluster's endpoint");
         string host = settings.PublicHost ?? (PublicAddress.IsNeeded(own.Host) ? PublicAddress.Find() : own.Host);
         return $"other nodes connect to {own with { Host = host }}";
+    }
+
+    private void CheckKeys(SecretOptions secrets)
+    {
+        if (!string.IsNullOrWhiteSpace(secrets.Keys))
+            Write("ok", "keys", "iridium.secrets.keys is set, so a copy of the store opens no secret and no link");
+        else
+            Warn(
+                "keys",
+                "iridium.secrets.keys is not set, so whoever has a copy of the store can make links to all programs; "
+                    + "make a key with `openssl rand -base64 32`, and give it to all nodes as IRIDIUM_SECRET_KEYS"
+            );
     }
 
     private async Task CheckWorkersAsync(IridiumOptions options)

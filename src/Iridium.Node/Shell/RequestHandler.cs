@@ -1,5 +1,6 @@
 using System.Globalization;
 using Iridium.Actors;
+using Iridium.Actors.Diagnostics;
 using Iridium.Node.Options;
 using Iridium.Palladium;
 
@@ -16,7 +17,13 @@ internal sealed class RequestHandler(
 {
     private HistoryDebugger? _debugger;
 
-    public async Task<ShellReply> ExecuteAsync(ShellRequest request, CancellationToken token) =>
+    public async Task<ShellReply> ExecuteAsync(ShellRequest request, CancellationToken token)
+    {
+        AuditScope.Current = new AuditScope("shell");
+        return await DispatchAsync(request, token);
+    }
+
+    private async Task<ShellReply> DispatchAsync(ShellRequest request, CancellationToken token) =>
         request switch
         {
             ShellRequest.ReadFile read => new ShellReply.FileRead(files.Read(read.Path, options.MaxFileBytes)),

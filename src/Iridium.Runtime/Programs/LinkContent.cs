@@ -53,6 +53,9 @@ internal sealed partial class LinkContent
         ExpiresAt = (now + (lifetime ?? DefaultLifetime)).ToUnixTimeMilliseconds();
     }
 
+    /// <summary>Says what it opens, for the audit log. An expression or an argument could contain data.</summary>
+    public string Describe() => $"link {Id:x} to {(IsQuery ? "an expression" : $"{Function}()")} of {Program}";
+
     public bool HasExpired(DateTimeOffset now) => now.ToUnixTimeMilliseconds() >= ExpiresAt;
 
     /// <summary>Returns whether an instance is the link's own, and not a later one of that name.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Library.Modules.Files;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Palladium.Signatures;
 using Iridium.Vm.Execution;
@@ -461,6 +462,12 @@ internal sealed record Failed(FailureKind Kind, string Message, string Type = ""
 
     public static Failed CannotHandle(ProgramId program, IRequest request) =>
         new(FailureKind.Rejected, $"'{program}' cannot handle the request {request.GetType().Name}.");
+
+    /// <summary>Returns the response to a client that names one of the host's own functions; otherwise null.</summary>
+    public static Failed? RefuseInternal(string function) =>
+        HostFilesModule.Find(function).IsBound
+            ? new(FailureKind.MissingFunction, $"The program has no function '{function}'.", function)
+            : null;
 
     public static Failed Deleted(ProgramId program) =>
         new(FailureKind.Ended, $"The program '{program}' was deleted before the call completed.");

@@ -61,6 +61,8 @@ internal static class CallBinder
         LinkArguments? link = null
     )
     {
+        if (Failed.RefuseInternal(function) is { } refusal)
+            return new ArgumentsBound([], refusal, Fuel: 0);
         HintConverter? converter = null;
         try
         {

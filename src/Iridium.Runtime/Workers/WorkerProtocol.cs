@@ -292,7 +292,7 @@ internal sealed record FindPast(RecordedHistory History, RestorePoint Point) : W
 
 /// <param name="Number">The sequence number of the point.</param>
 /// <param name="Template">The hash of the template that the state belongs to.</param>
-internal sealed record PastFound(byte[] Snapshot, long Number, string Template) : WorkerResponse;
+internal sealed record PastFound(byte[] Snapshot, long Number, string Template) : CopyResponse;
 
 /// <summary>Replaces a program's present by a past state. The answer is <see cref="PastRestored"/>.</summary>
 /// <param name="StartedHostCalls">The calls in flight that run at most once, and have started.</param>
@@ -305,7 +305,7 @@ internal sealed record RestorePast(
 ) : WorkerRequest;
 
 /// <param name="HasLostEntries">Whether the latest entries of the history were damaged.</param>
-internal sealed record PastRestored(RuntimeCommit Commit, bool HasLostEntries) : WorkerResponse;
+internal sealed record PastRestored(RuntimeCommit Commit, bool HasLostEntries) : CopyResponse;
 
 /// <summary>Opens a history for the debugger. The answer is <see cref="HistoryMoved"/>.</summary>
 /// <param name="Session">Identifies it in later requests. A worker keeps only the latest few.</param>

@@ -28,6 +28,10 @@ public sealed class ImportTests : IAsyncLifetime
         ["one header"] = records => records.Insert(records.Count - 1, records[0]),
         ["tenant's name is invalid"] = records => records[0].Header.Tenant = "#1",
         ["has another hash"] = records => records.Find(record => record.HasImage)!.Image = ByteString.CopyFrom(1, 2),
+        ["more than 1,000 arguments"] = records =>
+            ChangeTemplate(records, one => one.Arguments.Add(new string('x', 200_000))),
+        ["a template is too large"] = records =>
+            ChangeTemplate(records, one => one.HostFunctions.Add(new string('x', 2 << 20))),
         ["an image is repeated"] = records => records.Insert(1, records[1]),
         ["a template is missing"] = records => LastProgram(records).Template = new string('0', 64),
         ["version of 'counter/00001' is missing"] = records => records.RemoveAll(record => record.Version is not null),
@@ -448,6 +452,14 @@ public sealed class ImportTests : IAsyncLifetime
 
     private static ArchivedProgram LastProgram(List<ArchiveRecord> records) =>
         records.FindLast(record => record.Program is not null)!.Program;
+
+    private static void ChangeTemplate(List<ArchiveRecord> records, Action<Template> change)
+    {
+        ArchiveRecord record = records.Find(one => one.HasTemplate)!;
+        Template template = Template.Parser.ParseFrom(record.Template);
+        change(template);
+        record.Template = template.ToByteString();
+    }
 
     private static void ChangeIdentity(List<ArchiveRecord> records, Action<Identity> change)
     {

@@ -99,6 +99,24 @@ public sealed class InboxMachineTests : IInboxHost
         Expect("end", "large e1");
     }
 
+    [Fact]
+    public void A_tenant_has_one_large_payload_however_many_deployments_it_has()
+    {
+        InboxQueue[] queues =
+        [
+            new(new ProgramId("acme", "a")),
+            new(new ProgramId("acme", "b")),
+            new(new ProgramId("acme", "c"), "watch"),
+        ];
+        foreach (InboxQueue queue in queues)
+        {
+            _machine.Nudge(queue);
+            _machine.OnRead(queue, new InboxPage([new(queue.Target, "key", InboxKind.Watch, 1, 0) { Payload = null }]));
+        }
+
+        Assert.Single(_effects, effect => effect.StartsWith("large", StringComparison.Ordinal));
+    }
+
     void IInboxHost.Read(InboxQueue queue, long from, bool isLarge) =>
         _effects.Add(isLarge ? $"large {queue.Target.Name}" : $"read {queue.Target.Name} from {from}");
 

@@ -15,7 +15,7 @@ public sealed class RequestBudgetTests
     private readonly Dictionary<string, RequestAccount> _accounts = [];
     private readonly RequestBudget _budget;
 
-    public RequestBudgetTests() => _budget = new RequestBudget(_time);
+    public RequestBudgetTests() => _budget = new RequestBudget(new NodeEnvironment(_time, Random.Shared));
 
     [Fact]
     public void One_tenant_cannot_take_the_whole_memory_and_its_admitted_requests_can_grow()
@@ -42,6 +42,57 @@ public sealed class RequestBudgetTests
             _budget.TryEnter(AccountOf($"many {request / 2000}"), maxOwn: 2000, maxTotal: 8000);
 
         Assert.True(Admit("quiet").TryResize(Megabyte));
+    }
+
+    [Fact]
+    public async Task A_backlog_of_background_work_delays_neither_another_tenants_nor_its_own_requests()
+    {
+        var done = new TaskCompletionSource<int>();
+        int started = 0;
+        _budget.Turns.NotePresence(AccountOf("quiet").Party);
+        Task[] backlog =
+        [
+            .. Enumerable.Range(0, 1000).Select(_ => _budget.RunInBackgroundAsync(AccountOf("busy"), WorkAsync)),
+        ];
+
+        Assert.InRange(started, 1, 64);
+        Assert.True(Admit("busy").TakeTurnAsync().IsCompleted);
+        Assert.True(_budget.RunInBackgroundAsync(AccountOf("quiet"), () => Task.FromResult(0)).IsCompleted);
+        done.SetResult(0);
+        await Task.WhenAll(backlog).WaitAsync(Patience);
+
+        Task<int> WorkAsync()
+        {
+            Interlocked.Increment(ref started);
+            return done.Task;
+        }
+    }
+
+    [Fact]
+    public async Task Events_pay_for_their_fuel_one_at_a_time_and_do_not_wait_for_later_debts()
+    {
+        var tenant = new Tenant("acme", new IridiumOptions(), new NodeEnvironment(_time, Random.Shared));
+        tenant.Update(
+            new TenantDescription
+            {
+                Name = "acme",
+                Limits = new() { MaxFuelPerSecond = 1_000_000 },
+            }
+        );
+        // That is the fuel of one second, and of the whole burst.
+        TimeSpan work = TimeSpan.FromMilliseconds(200);
+        await tenant.PayAsync(work);
+        await tenant.PayAsync(work);
+
+        Task third = tenant.PayAsync(work).AsTask();
+        Task fourth = tenant.PayAsync(work).AsTask();
+        Assert.Equal(1, tenant.FuelDelay.TotalSeconds, precision: 3);
+        tenant.FuelRate!.Spend(5_000_000);
+        Assert.False(third.IsCompleted);
+        _time.Advance(TimeSpan.FromSeconds(1.1));
+
+        await third.WaitAsync(Patience);
+        Assert.False(fourth.IsCompleted);
     }
 
     [Fact]

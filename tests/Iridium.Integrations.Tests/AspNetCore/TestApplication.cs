@@ -86,6 +86,9 @@ public class TestApplication : IAsyncLifetime, ILoggerProvider
 
     public ConcurrentQueue<string> Audit { get; } = new();
 
+    /// <summary>The entries of <see cref="Audit"/> above the debug level.</summary>
+    public ConcurrentQueue<string> NotableAudit { get; } = new();
+
     internal IridiumClient Client => Application.Services.GetRequiredService<IridiumClient>();
 
     public string Api => $"{Application.Urls.Single()}/iridium";
@@ -125,6 +128,7 @@ public class TestApplication : IAsyncLifetime, ILoggerProvider
             .UseInMemoryStore()
             .AddHostFunctions(host =>
                 host.Add("refund", (long cents) => cents, new Palladium.HostFunctionOptions { RequiresApproval = true })
+                    .Add("sign", (string text) => true, new Palladium.HostFunctionOptions { RequiresApproval = true })
                     .Add("quote", (Palladium.HostCallContext call) => call.DeferAsync<decimal>())
             )
             .AddHostFunctions(host => host.Add("wait", (string gate) =>
@@ -213,11 +217,11 @@ public class TestApplication : IAsyncLifetime, ILoggerProvider
     }
 
     ILogger ILoggerProvider.CreateLogger(string categoryName) =>
-        new Logger(categoryName == IridiumAuthorization.AuditCategory ? Audit : null);
+        new Logger(categoryName == IridiumAuthorization.AuditCategory ? Audit : null, NotableAudit);
 
     void IDisposable.Dispose() => GC.SuppressFinalize(this);
 
-    private sealed class Logger(ConcurrentQueue<string>? audit) : ILogger
+    private sealed class Logger(ConcurrentQueue<string>? audit, ConcurrentQueue<string> notable) : ILogger
     {
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => null;
@@ -232,6 +236,8 @@ public class TestApplication : IAsyncLifetime, ILoggerProvider
             Func<TState, Exception?, string> formatter
         )
         {
+            if (audit is not null && logLevel > LogLevel.Debug)
+                notable.Enqueue(formatter(state, exception));
             if (audit is not null)
                 audit.Enqueue(formatter(state, exception));
             else if (IsEnabled(logLevel))

@@ -435,7 +435,7 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
         Assert.Equal("Healthy", await http.GetStringAsync("/health/ready"));
         Assert.Contains("iridium_store_transactions", await http.GetStringAsync("/metrics"));
         Assert.Contains(
-            "PUT /api/deployments/counter -> 20",
+            "PUT /api/deployments/counter -> deploy version",
             await File.ReadAllTextAsync(Path.Combine(node.Folder.Path, "audit-node1.log"))
         );
     }

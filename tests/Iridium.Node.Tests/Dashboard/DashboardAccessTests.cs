@@ -476,6 +476,40 @@ public sealed class DashboardAccessTests(DashboardHost host)
         Assert.Contains("notes/of-acme", await client.GetStringAsync("tokens/programs"));
     }
 
+    [Theory]
+    [InlineData("X-Forwarded-Proto", "https", true)]
+    [InlineData("Forwarded", "for=192.0.2.1;proto=https", true)]
+    [InlineData("Origin", "https://dashboard.example", true)]
+    [InlineData("X-Forwarded-Proto", "http", false)]
+    public async Task The_cookie_is_secure_behind_a_proxy_that_ends_tls(string header, string value, bool isSecure)
+    {
+        using HttpClient client = Client();
+        client.DefaultRequestHeaders.Add(header, value);
+
+        using HttpResponseMessage response = await client.PostAsync("tokens/sign-in", Form("token", "any"));
+
+        Assert.Equal(isSecure, response.Headers.GetValues("Set-Cookie").Single().Contains("; secure"));
+    }
+
+    [Fact]
+    public async Task The_editor_has_the_versions_that_the_audit_of_dependencies_checks()
+    {
+        string manifest = Path.Combine(Documentation.Page.Root, "src/Iridium.Dashboard/package.json");
+        var pinned = System
+            .Text.Json.JsonElement.Parse(await File.ReadAllTextAsync(manifest))
+            .GetProperty("dependencies");
+        using HttpClient client = Client();
+        string api = Iridium.Dashboard.Web.Assets.MonacoModule("editor.api");
+
+        string monaco = await client.GetStringAsync($"tokens/assets/any/monaco/{api}.js");
+        string loader = await client.GetStringAsync("tokens/assets/any/monaco/loader.js");
+        string sanitizer = await client.GetStringAsync("tokens/assets/any/purify.min.js");
+
+        Assert.DoesNotContain("@license DOMPurify", monaco);
+        Assert.Contains($"{pinned.GetProperty("monaco-editor")}", monaco + loader);
+        Assert.StartsWith($"/*! @license DOMPurify {pinned.GetProperty("dompurify")} ", sanitizer);
+    }
+
     [Fact]
     public async Task Every_route_rejects_no_token_another_tenants_token_too_weak_a_role_and_other_sites()
     {

@@ -92,6 +92,16 @@ public sealed class DoctorCommandTests : IDisposable
         Assert.Empty(Directory.GetFiles(_folder.Path));
     }
 
+    [Fact]
+    public async Task It_warns_if_the_store_alone_can_make_links()
+    {
+        const string InProcess = "iridium.isolation.default = in-process";
+        string keys = $"iridium.secrets.keys = \"{Convert.ToBase64String(new byte[32])}\"";
+
+        await ExpectAsync(ExitCode.Ok, "whoever has a copy of the store can make links", Alone, InProcess);
+        await ExpectAsync(ExitCode.Ok, "iridium.secrets.keys is set", Alone, $"{InProcess}\n{keys}");
+    }
+
     private static async Task<string> ExpectAsync(
         ExitCode code,
         string finding,

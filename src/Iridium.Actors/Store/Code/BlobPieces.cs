@@ -12,25 +12,58 @@ namespace Iridium.Actors.Store;
 /// </remarks>
 internal static class BlobPieces
 {
+    /// <summary>At most 2 MiB. All deploys wait for such a transaction, and on SQLite all commits do.</summary>
+    private const int PiecesPerTransaction = 16;
+
+    public readonly record struct Piece(int Place, BlobHash Hash, ReadOnlyMemory<byte> Data);
+
     private static SqlText OfBlob(string hash) => $"SELECT piece FROM iridium_blob_piece WHERE whole = {hash}";
 
     public static bool AreUsedFor(ReadOnlyMemory<byte> blob) => blob.Length > ContentChunker.MaxBytes;
 
-    public static void Put(SqlTransaction transaction, BlobHash hash, ReadOnlyMemory<byte> blob)
+    /// <summary>Returns whether a blob is too large for one transaction.</summary>
+    public static bool AreWrittenApart(ReadOnlyMemory<byte> blob) =>
+        blob.Length > PiecesPerTransaction * ContentChunker.MaxBytes;
+
+    /// <summary>Cuts a blob into its pieces, and hashes them.</summary>
+    public static IEnumerable<Piece> Of(ReadOnlyMemory<byte> blob) =>
+        ContentChunker.Split(blob).Select((data, place) => new Piece(place, BlobHash.Of(data.Span), data));
+
+    public static void Put(SqlTransaction transaction, BlobHash whole, IEnumerable<Piece> pieces)
     {
-        int count = 0;
-        foreach (ReadOnlyMemory<byte> piece in ContentChunker.Split(blob))
+        foreach ((int place, BlobHash hash, ReadOnlyMemory<byte> data) in pieces)
         {
-            string name = BlobHash.Of(piece.Span).Hex;
-            BlobTable.Write(transaction, name, piece);
+            BlobTable.Write(transaction, hash.Hex, data);
             transaction.Add(
                 $"""
-                INSERT INTO iridium_blob_piece (whole, place, piece) VALUES ({hash.Hex}, {count}, {name})
+                INSERT INTO iridium_blob_piece (whole, place, piece) VALUES ({whole.Hex}, {place}, {hash.Hex})
                 ON CONFLICT (whole, place) DO UPDATE SET piece = excluded.piece
                     WHERE iridium_blob_piece.piece <> excluded.piece
                 """
             );
-            count++;
+        }
+    }
+
+    /// <summary>Writes the pieces of a blob that is held, in short transactions.</summary>
+    /// <remarks>Until the last one, the blob is incomplete, and nothing may refer to it.</remarks>
+    /// <exception cref="ProgramNotFoundException">Its owner has been deleted meanwhile.</exception>
+    public static async Task PutAsync(SqlDatabase database, BlobHash whole, ReadOnlyMemory<byte> blob)
+    {
+        foreach (Piece[] pieces in Of(blob).Chunk(PiecesPerTransaction))
+            await database.WriteAsync("blob", transaction => WriteAsync(transaction, pieces)).ConfigureAwait(false);
+
+        async ValueTask<bool> WriteAsync(SqlTransaction transaction, Piece[] pieces)
+        {
+            transaction.Lock(AdvisoryLock.Blobs);
+            // A sweep removes all pieces of a blob together, so the previous one shows that none is missing.
+            SqlText isIntact = $"""
+                SELECT 1 FROM iridium_blob WHERE hash = {whole.Hex}
+                    AND ({pieces[0].Place} = 0 OR EXISTS ({OfBlob(whole.Hex)} AND place = {pieces[0].Place - 1}))
+                """;
+            if (!await transaction.FindAsync<bool>(isIntact))
+                throw new ProgramNotFoundException("The code was not stored, because its owner has been deleted.");
+            Put(transaction, whole, pieces);
+            return true;
         }
     }
 

@@ -59,7 +59,7 @@ internal sealed class BlobTable(SqlDatabase database)
     public async Task<BlobHash> PutAsync(ReadOnlyMemory<byte> blob, BlobOwner owner) =>
         (await PutAllAsync([blob], owner, maxStoredBytes: null).ConfigureAwait(false))[0];
 
-    /// <summary>Stores all blobs as <see cref="PutAsync"/> does, or none.</summary>
+    /// <summary>Stores all blobs as <see cref="PutAsync"/> does, if the tenant has room for all.</summary>
     /// <exception cref="QuotaExceededException">
     /// One is new to the tenant, which would store more than it may.
     /// </exception>
@@ -86,12 +86,35 @@ internal sealed class BlobTable(SqlDatabase database)
                 if (!await transaction.FindAsync<bool>(exists))
                     throw new ProgramNotFoundException($"The tenant {owner.Tenant} has been deleted.");
                 foreach ((BlobHash hash, ReadOnlyMemory<byte> blob) in hashes.Zip(blobs))
-                    Put(transaction, hash, blob, owner);
+                    BeginPut(transaction, hash, blob, owner);
                 return true;
             })
             .ConfigureAwait(false);
         database.Storage.Add(owner.Tenant, Math.Max(bytes, RowBytes));
+        await EndPutAsync(database, hashes.Zip(blobs)).ConfigureAwait(false);
         return hashes;
+    }
+
+    /// <summary>Like <see cref="Put"/>, but leaves a large blob's content to <see cref="EndPutAsync"/>.</summary>
+    public static void BeginPut(SqlTransaction transaction, BlobHash hash, ReadOnlyMemory<byte> blob, BlobOwner owner)
+    {
+        if (!BlobPieces.AreWrittenApart(blob))
+        {
+            Put(transaction, hash, blob, owner);
+            return;
+        }
+        AddHold(transaction, hash, owner);
+        Write(transaction, hash.Hex, (byte[]?)null);
+    }
+
+    /// <summary>Completes the blobs of a committed transaction. Only then may a version refer to them.</summary>
+    public static async Task EndPutAsync(SqlDatabase database, IEnumerable<(BlobHash, ReadOnlyMemory<byte>)> blobs)
+    {
+        foreach ((BlobHash hash, ReadOnlyMemory<byte> blob) in blobs)
+        {
+            if (BlobPieces.AreWrittenApart(blob))
+                await BlobPieces.PutAsync(database, hash, blob).ConfigureAwait(false);
+        }
     }
 
     private Task<bool> IsNewAsync(string tenant, BlobHash hash) =>
@@ -100,15 +123,20 @@ internal sealed class BlobTable(SqlDatabase database)
     /// <summary>Stores a blob for a tenant that exists.</summary>
     public static void Put(SqlTransaction transaction, BlobHash hash, ReadOnlyMemory<byte> blob, BlobOwner owner)
     {
-        // Otherwise a sweep that cannot see the new hold yet could delete the blob that the insert has just found.
-        transaction.Lock(AdvisoryLock.Blobs);
+        AddHold(transaction, hash, owner);
         if (BlobPieces.AreUsedFor(blob))
         {
-            BlobPieces.Put(transaction, hash, blob);
+            BlobPieces.Put(transaction, hash, BlobPieces.Of(blob));
             Write(transaction, hash.Hex, (byte[]?)null);
         }
         else
             Write(transaction, hash.Hex, blob);
+    }
+
+    private static void AddHold(SqlTransaction transaction, BlobHash hash, BlobOwner owner)
+    {
+        // Otherwise a sweep that cannot see the new hold yet could delete the blob that an insert has just found.
+        transaction.Lock(AdvisoryLock.Blobs);
         transaction.Add(
             $"""
             INSERT INTO iridium_blob_hold (tenant, kind, holder, id, hash, held_since)
@@ -140,7 +168,8 @@ internal sealed class BlobTable(SqlDatabase database)
     }
 
     /// <summary>Reads those of some blobs that are stored and intact. The small ones take one round trip.</summary>
-    public async Task<Dictionary<BlobHash, byte[]>> FindAllAsync(BlobHash[] hashes)
+    /// <remarks>Each large one is read when it is needed, so that they are not all in memory at once.</remarks>
+    public async IAsyncEnumerable<(BlobHash Hash, byte[] Data)> FindAllAsync(BlobHash[] hashes)
     {
         SqlText list = SqlText.Join(", ", hashes.Select(SqlText (hash) => $"{hash.Hex}"));
         IReadOnlyList<(BlobHash, byte[]?)> rows = await database
@@ -148,14 +177,12 @@ internal sealed class BlobTable(SqlDatabase database)
                 (new BlobHash(row.Text("hash")), row.BytesOrNull("data"))
             )
             .ConfigureAwait(false);
-        Dictionary<BlobHash, byte[]> intact = [];
         foreach ((BlobHash hash, byte[]? data) in rows)
         {
             byte[] blob = data ?? await BlobPieces.GetAsync(database, hash).ConfigureAwait(false);
             if (BlobHash.Of(blob) == hash)
-                intact[hash] = blob;
+                yield return (hash, blob);
         }
-        return intact;
     }
 
     /// <returns>"missing" or "corrupt"; null if the blob is intact, or nothing refers to it any more.</returns>

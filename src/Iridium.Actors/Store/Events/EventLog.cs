@@ -42,7 +42,7 @@ internal sealed class EventLog(SqlDatabase database)
 
     /// <summary>The handlers of one event, and about those of one transaction, which delays others on SQLite.</summary>
     private const int MaxRoutes = 4096,
-        MaxBatchRoutes = 256;
+        MaxBatchRoutes = 64;
 
     /// <summary>About what an event, a run and a row of the inbox each take besides their data.</summary>
     public const int RowBytes = 300;

@@ -64,6 +64,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         _stagedBatches++;
         _joined ??= joined;
         database.Storage.Add(tenant, batch.StoredBytes);
+        await BlobTable.EndPutAsync(database, batch.Blobs).ConfigureAwait(false);
         await RequireRoomAsync().ConfigureAwait(false);
     }
 
@@ -197,7 +198,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         if (batch.Deletions.Count > 0)
             await DeletionLog.ImportAsync(transaction, tenant, batch.Deletions);
         foreach ((BlobHash hash, ReadOnlyMemory<byte> data) in batch.Blobs)
-            BlobTable.Put(transaction, hash, data, ImportTable.OwnerOf(tenant, Id));
+            BlobTable.BeginPut(transaction, hash, data, ImportTable.OwnerOf(tenant, Id));
         await AddUsageAsync(transaction, batch);
         return versions;
     }

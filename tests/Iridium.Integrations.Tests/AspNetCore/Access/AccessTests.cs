@@ -42,11 +42,10 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
         params string[] headers
     )
     {
-        (await target.SendAsync(line, null, headers)).Is(status);
-        Assert.Contains(
-            $"{line.Replace(" ", " /iridium")} -> {status}",
-            target.Audit.Last(entry => entry.StartsWith("Rejected", StringComparison.Ordinal))
-        );
+        Reply reply = (await target.SendAsync(line, null, headers)).Is(status);
+        // A repeated refusal is only counted, so its entry need not be the last.
+        string refusal = $"{line.Replace(" ", " /iridium")} -> {status} {reply["detail"]}";
+        Assert.Contains(target.Audit, entry => entry.StartsWith("Rejected") && entry.EndsWith(refusal));
     }
 
     [Fact]
@@ -144,7 +143,7 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
         Assert.Contains(app.Audit, entry =>
             Regex.IsMatch(
                 entry,
-                @"^token \w+ \(test\) from 127.0.0.1, tenant globex: PUT /iridium/deployments/vault -> 201 version 1$"
+                @"^token \w+ \(test\) from 127.0.0.1, tenant globex: PUT /iridium/deployments/vault -> deploy version 1 of vault: for 100 % of its keys$"
             )
         );
     }

@@ -4,7 +4,7 @@ using static Iridium.AspNetCore.Tests.Access.AccessTests;
 namespace Iridium.AspNetCore.Tests.Access;
 
 /// <summary>What each role allows.</summary>
-/// <remarks>It has an application of its own, because one audits only 1,000 rejected requests a minute.</remarks>
+/// <remarks>It has an application of its own, so that no other test has logged the same refusals.</remarks>
 [Trait("Category", "Core")]
 public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApplication>
 {

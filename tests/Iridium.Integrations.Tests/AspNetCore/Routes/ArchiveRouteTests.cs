@@ -80,9 +80,9 @@ public sealed class ArchiveRouteTests(SecuredApplication app) : IClassFixture<Se
         );
         Assert.Equal("2", (await app.SendAsync("POST /call/cart/ada/add", """["tea"]""", bound)).Is(200).Text);
         Assert.Equal("0", (await app.SendAsync("POST /store/verify", null, app.Admin)).Is(200)["unrepaired"]);
-        Assert.Contains(app.Audit, entry => entry.Contains("/export?program=cart/ada -> 200 1 programs"));
+        Assert.Contains(app.Audit, entry => entry.Contains("/export?program=cart/ada -> export cart/ada: 1 programs"));
         Assert.Contains(app.Audit, entry =>
-            entry.Contains($"tenant acme: POST /iridium/import -> 200 import {imported["id"]}")
+            entry.Contains($"tenant acme: POST /iridium/import -> import an archive: import {imported["id"]}")
         );
     }
 }

@@ -28,7 +28,7 @@ public sealed class BatchRouteTests(SecuredApplication app) : IClassFixture<Secu
         Assert.Contains("""{"program":"sums/3","status":"failed","detail":"ZeroDivisionError""", failed.Text);
         Assert.Equal("sums/1", (await app.SendAsync($"GET /jobs/{id}/outcomes?limit=1", null, app.Admin))["next"]);
         Assert.Contains(app.Audit, entry =>
-            entry.EndsWith($"202 job {id}: call sums add(), where cents > 0", StringComparison.Ordinal)
+            entry.EndsWith($"-> call add() of sums, where cents > 0: job {id}", StringComparison.Ordinal)
         );
     }
 

@@ -373,6 +373,43 @@ public sealed class LinkTests(LinkApplication app) : IClassFixture<LinkApplicati
         );
     }
 
+    [Fact]
+    public async Task A_link_ends_with_the_token_that_has_made_it()
+    {
+        await DeployAsync();
+        await Order.StartAsync();
+        var tokens = app.Application.Services.GetRequiredService<IIridiumTokens>();
+        IssuedToken maker = await tokens.CreateAsync("maker", IridiumRoles.Admin, _tenant, TimeSpan.FromHours(1));
+        IssuedToken root = await tokens.CreateAsync("root", IridiumRoles.Admin);
+        string header = $"Authorization: Bearer {maker.Secret}";
+        const string Request = """{"program": "order/7", "function": "approve", "arguments": [1]""";
+        string link = PathOf((await app.SendAsync("POST /links", $"{Request}}}", header)).Is(200)["url"]);
+        string ofProgram = await MakeAsync("""["approve", 2]""");
+
+        Reply tooLong = await app.SendAsync("POST /links", $$"""{{Request}}, "expiresIn": "2h"}""", header);
+        Assert.Contains("would outlast its token", tooLong.Is(400)["detail"]);
+        (await PostAsync(link)).Is(202);
+        (await app.SendAsync($"DELETE /tokens/{maker.Token.Id}", null, $"Authorization: Bearer {root.Secret}")).Is(204);
+
+        (await PostAsync(link)).Is(410);
+        (await PostAsync(ofProgram)).Is(202);
+    }
+
+    [Fact]
+    public async Task A_link_takes_only_small_bodies_and_has_a_rate_of_its_own()
+    {
+        string link = await MakeAsync("""["approve", 1]""");
+        string other = await MakeAsync("""["approve", 2]""");
+        string note = new('x', 40_000);
+
+        Assert.Equal("MaxLinkBodyBytes", (await PostAsync(link, $$"""{"note": "{{note}}"}""")).Is(413)["limit"]);
+        (await PostAsync(link, Form($"note={note}"))).Is(413);
+        Reply[] replies = await Task.WhenAll(Enumerable.Range(0, 400).Select(_ => PostAsync(link)));
+
+        Assert.Contains(replies, reply => reply.Status == 429 && reply["limit"] == "MaxLinkUsesPerMinute");
+        (await PostAsync(other)).Is(202);
+    }
+
     private static StringContent Form(string fields) => new(fields, null, "application/x-www-form-urlencoded");
 
     private Task DeployAsync() => Client.DeployAsync("order", new ProgramSource(Source, "order.py"));

@@ -105,7 +105,12 @@ public sealed class LiveRouteTests(SecuredApplication app) : IClassFixture<Secur
         var accessor = new NodeAccessor(real.Options, new NodeEnvironment(time, Random.Shared));
         var target = new LiveTarget(ProgramId.Parse("default", "dial"), Instance: 1, Run: 1, Sequence: 0);
         var program = new FollowedProgram(target.Id, target.Sequence);
-        using var feed = new LiveFeed(program, target, null, new(accessor, real.Options, real.Host, real.Tools));
+        using var feed = new LiveFeed(
+            program,
+            target,
+            null,
+            new(accessor, real.Options, real.Host, real.Tools, real.Audit)
+        );
         using var patience = new CancellationTokenSource(TestApplication.Patience);
         DateTimeOffset end = time.GetUtcNow().AddSeconds(1);
         int evaluations = 0;

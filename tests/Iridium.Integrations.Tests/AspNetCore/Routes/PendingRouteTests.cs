@@ -34,7 +34,10 @@ public sealed class PendingRouteTests(SecuredApplication app) : IClassFixture<Se
         Reply repeated = (await app.SendAsync($"POST {path}/fail", """{"message": "no"}""", approver)).Is(409);
         Assert.Contains(decided["decidedBy"], repeated["detail"]);
         Assert.Equal(decided["decidedBy"], (await app.SendAsync($"GET {path}", null, approver))["decidedBy"]);
-        Assert.Contains(app.Audit, line => line.EndsWith($"{path}/complete -> 200 host.refund() of till"));
+        Assert.Contains(app.Audit, line =>
+            line.Contains($"{path}/complete -> complete the pending call")
+            && line.EndsWith("host.refund() of till: done")
+        );
     }
 
     [Fact]

@@ -218,7 +218,7 @@ public sealed class WebhookRouteTests : IAsyncLifetime
         {
             Uri url = urls[count % urls.Length];
             var socket = new TcpClient(url.Host, url.Port);
-            const string Head = "HTTP/1.1\r\nHost: a\r\nContent-Length: 99999\r\nExpect: 100-continue\r\n\r\n";
+            const string Head = "HTTP/1.1\r\nHost: a\r\nContent-Length: 9999\r\nExpect: 100-continue\r\n\r\n";
             await socket.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"POST {url.AbsolutePath} {Head}"));
             var reader = new StreamReader(socket.GetStream());
             Assert.Equal("HTTP/1.1 100 Continue", await reader.ReadLineAsync());

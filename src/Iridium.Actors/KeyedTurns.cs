@@ -1,4 +1,4 @@
-namespace Iridium.Actors.HostModules;
+namespace Iridium.Actors;
 
 /// <summary>A semaphore for each key, which exists only while somebody uses it. It is thread-safe.</summary>
 /// <param name="turns">How many can have a turn of one key at once.</param>
