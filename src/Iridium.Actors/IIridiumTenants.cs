@@ -97,6 +97,7 @@ public interface IIridiumTenants
     /// <summary>Revokes all links that have been made for a tenant's programs. Later ones are valid.</summary>
     /// <param name="tenant">The tenant's name.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="ProgramNotFoundException">The tenant does not exist.</exception>
     Task RevokeLinksAsync(string tenant, CancellationToken cancellationToken = default);
 
     /// <summary>
@@ -270,7 +271,7 @@ public sealed record TenantDescription
     /// <summary>Whether the tenant is suspended.</summary>
     public bool IsSuspended { get; init; }
 
-    /// <summary>How often its links have been revoked. A link with a lower number is no longer valid.</summary>
+    /// <summary>Grows when its links are revoked. A link with a lower number is no longer valid.</summary>
     internal long LinkEpoch { get; init; }
 
     /// <summary>

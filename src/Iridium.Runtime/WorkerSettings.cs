@@ -62,6 +62,8 @@ internal sealed record WorkerSettings(int Parent, int Threads, bool UsesJit, lon
             // harder.
             ["DOTNET_GCTotalPhysicalMemory"] = $"{AddressSpaceBytes:X}",
             ["DOTNET_GCgen0size"] = $"{16 << 20:X}",
+            // A worker has its application's runtimeconfig.json, but scripts must not pay for extra collections.
+            ["DOTNET_GCConserveMemory"] = "0",
             ["DOTNET_GCLOHThreshold"] = $"{1 << 20:X}",
             ["DOTNET_SYSTEM_GLOBALIZATION_INVARIANT"] = "1",
             ["MALLOC_ARENA_MAX"] = "1",

@@ -193,7 +193,7 @@ internal sealed class ArchiveRules
             RequireName("the program's name", () => ProgramId.Parse(header.Tenant, header.Program));
         RequireTime(header.ExportedAt);
         Require(header is { IsMove: false } or { Deployment: "", Program: "" }, "only a whole tenant can move");
-        Require(header.LinkEpoch is >= 0 and < 1L << 60, "its count of revocations is out of range");
+        Require(header.LinkEpoch is >= 0 and < 1L << 60, "its latest revocation of links is out of range");
         _header = header;
     }
 

@@ -37,9 +37,15 @@ internal sealed partial class AuditLog(ILogger logger, TimeProvider time) : IDis
             Record(scope, tenant, describe is null ? action : $"{action}: {describe(result)}");
             return result;
         }
+        catch (Exception failure) when (LeavesOutcomeOpen(failure))
+        {
+            // The change may have been made, so a flood of other entries must not hide it.
+            Record(scope, tenant, $"{action}: outcome unknown after {failure.GetType().Name}");
+            throw;
+        }
         catch (Exception failure)
         {
-            // Its message can quote a tenant's data. After a timeout or an outage, the change may have been made.
+            // Its message can quote a tenant's data.
             Summarize(scope, tenant, $"{action}: failed with {failure.GetType().Name}");
             throw;
         }
@@ -88,6 +94,13 @@ internal sealed partial class AuditLog(ILogger logger, TimeProvider time) : IDis
 
     /// <summary>Writes the counts of the current minute.</summary>
     public void Dispose() => Flush();
+
+    private static bool LeavesOutcomeOpen(Exception failure) =>
+        failure
+            is OperationCanceledException
+                or IridiumTimeoutException
+                or NodeUnavailableException
+                or StoreUnavailableException;
 
     private static AuditEntry EntryOf(AuditScope scope, string? tenant, string outcome, LogLevel level) =>
         new(

@@ -23,6 +23,8 @@ internal sealed class EventPublisher(
     /// <summary>About what writing the run and the inbox's row for one handler takes.</summary>
     private static readonly TimeSpan RouteTime = TimeSpan.FromMilliseconds(0.2);
 
+    private static readonly TimeSpan MaxDebtOfClients = TimeSpan.FromSeconds(1);
+
     /// <summary>The longest that a client's event waits behind those that wait for fuel.</summary>
     private static readonly TimeSpan FuelPause = TimeSpan.FromMilliseconds(50);
 
@@ -147,12 +149,14 @@ internal sealed class EventPublisher(
         List<Publication> written = await store
             .Events.AppendAsync(tenant, batch.ConvertAll(one => one.Event), clock.Now)
             .ConfigureAwait(false);
-        foreach (((Pending pending, _), Publication publication) in batch.Zip(written))
+        foreach (((Pending pending, StoredEvent published), Publication publication) in batch.Zip(written))
         {
             // An event is unfinished work until its runs have ended, and history from then on.
             long size = pending.Bytes + 2 * EventLog.RowBytes * publication.Routes.Length;
             store.Database.Storage.Add(tenant, publication.Routes.Length > 0 ? size : 0, size);
-            owner.Pay(publication.Routes.Length * RouteTime);
+            // A client does not wait for fuel, so its debt could otherwise stop the tenant's programs for hours.
+            if (IsOfProgram(published) || !(owner.FuelRate?.Delay > MaxDebtOfClients))
+                owner.Pay(publication.Routes.Length * RouteTime);
             foreach (string target in publication.Routes.Select(route => route.Target).Distinct())
                 delivery.NudgeEvents(new ProgramId(tenant, target));
             pending.SetResult(publication);

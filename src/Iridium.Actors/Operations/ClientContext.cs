@@ -270,8 +270,8 @@ internal sealed class ClientContext(
     /// </summary>
     /// <exception cref="InvalidResultException">The result does not fit the type.</exception>
     public ValueTask<T> ReadResultAsync<T>(string tenant, IResponse response, CancellationToken cancellationToken) =>
-        response is Returned { Value.Length: >= ResultSize.Large } large && Node.Current is { } node
-            ? ReadLargeResultAsync<T>(node.Tenants[tenant], large, cancellationToken)
+        SizeOf(response) >= ResultSize.Large && Node.Current is { } node
+            ? ReadLargeResultAsync<T>(node.Tenants[tenant], response, cancellationToken)
             : new(Deserialize<T>(response));
 
     /// <exception cref="InvalidResultException">The result does not fit the type.</exception>
@@ -289,13 +289,21 @@ internal sealed class ClientContext(
         }
     }
 
+    private static int SizeOf(IResponse response) =>
+        response switch
+        {
+            Returned result => result.Value.Length,
+            Failed failure => failure.Exception?.Length ?? 0,
+            _ => 0,
+        };
+
     private async ValueTask<T> ReadLargeResultAsync<T>(
         Tenant tenant,
-        Returned result,
+        IResponse result,
         CancellationToken cancellationToken
     )
     {
-        using ByteWindow.Claim held = tenant.Requests.Results.Hold(result.Value.Length);
+        using ByteWindow.Claim held = tenant.Requests.Results.Hold(SizeOf(result));
         using var turn = await SemaphoreTurn.TakeAsync(tenant.ResultTurn, cancellationToken).ConfigureAwait(false);
         return Deserialize<T>(result);
     }

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Iridium.Actors.Membership;
 using Iridium.Actors.Node;
 using Iridium.Actors.Protocol;
@@ -95,7 +96,9 @@ internal sealed class IridiumRateLimits(ClientContext context)
         (limit ?? new RateLimit()).Validate(name);
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         bool isGone = tenant is null && limit is null && node.Permits.Catalog.Declared.Find(name) is null;
-        string action = limit is null ? $"delete the rate limit {name}" : $"set the rate limit {name} to {limit}";
+        string action = limit is null
+            ? $"delete the rate limit {name}"
+            : $"set the rate limit {name} to {JsonSerializer.Serialize(limit, JsonSerializerOptions.Web)}";
         bool existed = await context
             .Audit.RecordAsync(tenant, action, store.RateLimits.SetAsync(name, tenant, limit, deletesTenants: isGone))
             .ConfigureAwait(false);

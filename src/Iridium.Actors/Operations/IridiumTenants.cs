@@ -163,8 +163,16 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
         return new ArchiveClient(tenant, context).ImportAsync(archive, isOperator: true, progress, cancellationToken);
     }
 
-    public Task RevokeLinksAsync(string tenant, CancellationToken cancellationToken = default) =>
-        UpdateAsync(tenant, new TenantChange { RevokesLinks = true }, "revoke all links", cancellationToken);
+    public async Task RevokeLinksAsync(string tenant, CancellationToken cancellationToken = default)
+    {
+        Names.ValidateTenant(tenant, nameof(tenant));
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        // A misspelled name must not seem to succeed while the links stay valid.
+        if (tenant != ProgramId.DefaultTenant && await store.Tenants.FindAsync(tenant).ConfigureAwait(false) is null)
+            throw new ProgramNotFoundException($"There is no tenant '{tenant}', so no link was revoked.");
+        var change = new TenantChange { LinksRevokedAt = node.Clock.Now };
+        await UpdateAsync(tenant, change, "revoke all links", cancellationToken).ConfigureAwait(false);
+    }
 
     public Task SuspendAsync(string tenant, CancellationToken cancellationToken = default) =>
         SetSuspendedAsync(tenant, isSuspended: true, cancellationToken);

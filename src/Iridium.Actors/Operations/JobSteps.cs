@@ -29,7 +29,8 @@ internal sealed class JobSteps(ClientContext context, NodeServices node)
                 return null;
             AuditScope.Current = new AuditScope($"job {job.Description.Id}");
             // A tenant must not be able to delay its own deletion.
-            RequestAccount account = context.RequestsOf(job.IsDeletion ? null : job.Description.Tenant);
+            bool isOfOperator = job.Description.Action == JobAction.DeleteTenant;
+            RequestAccount account = context.RequestsOf(isOfOperator ? null : job.Description.Tenant);
             return await node
                 .Requests.RunInBackgroundAsync(account, () => RunAsync(step, job, store))
                 .ConfigureAwait(false);

@@ -2,6 +2,7 @@ using Iridium.Actors.Diagnostics;
 using Iridium.AspNetCore.Responses;
 using Iridium.Palladium.Errors;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Primitives;
 
 namespace Iridium.AspNetCore.Access;
 
@@ -12,6 +13,12 @@ namespace Iridium.AspNetCore.Access;
 /// <param name="caller">Null if the sender has no identity.</param>
 internal sealed class RequestAudit(AuditLog log, HttpContext context, IridiumCaller? caller)
 {
+    /// <summary>The parameters whose values are Python.</summary>
+    private static readonly HashSet<string> Expressions = new(
+        ["where", "expression"],
+        StringComparer.OrdinalIgnoreCase
+    );
+
     /// <summary>Whether the request's own entry is needed. Otherwise it is written at the debug level.</summary>
     public bool IsNotable { get; set; }
 
@@ -42,8 +49,20 @@ internal sealed class RequestAudit(AuditLog log, HttpContext context, IridiumCal
     }
 
     public void Reject(ApiProblem problem) =>
-        log.Summarize(Scope, caller?.Tenant, $"{problem.Status} {problem.Message}", isRefusal: true);
+        log.Summarize(Scope, caller?.Tenant, $"{problem.Status} {problem.Message} {Detail}".TrimEnd(), isRefusal: true);
 
-    private static string PathOf(HttpRequest request) =>
-        Excerpt.Of(UrlSecret.Redact($"{request.PathBase}{request.Path}{request.QueryString}"), 600, "...");
+    /// <remarks>
+    /// An expression can quote a tenant's data. Whoever holds a link must not fill its tenant's share of the log with
+    /// different queries.
+    /// </remarks>
+    private string PathOf(HttpRequest request)
+    {
+        IEnumerable<KeyValuePair<string, StringValues>> query = request.Query.Select(parameter =>
+            Expressions.Contains(parameter.Key)
+                ? KeyValuePair.Create(parameter.Key, new StringValues("..."))
+                : parameter
+        );
+        QueryString shown = caller is { Roles: not IridiumRoles.None } ? QueryString.Create(query) : default;
+        return Excerpt.Of(UrlSecret.Redact($"{request.PathBase}{request.Path}{shown}"), 600, "...");
+    }
 }

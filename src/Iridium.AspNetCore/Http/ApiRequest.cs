@@ -175,14 +175,15 @@ internal sealed class ApiRequest(
         T? whenEmpty = default
     )
     {
-        using JsonDocument? body = await JsonBody.ReadAsync(this, maxBytes ?? Options.MaxBodyBytes, limit);
-        if (body is null && whenEmpty is not null)
+        // A document rents an array as large as its text, and the pool would keep one of these for each thread.
+        ReadOnlyMemory<byte> body = await JsonBody.ReadTextAsync(this, maxBytes ?? Options.MaxBodyBytes, limit);
+        if (body.IsEmpty && whenEmpty is not null)
             return whenEmpty;
         string problem = "must be a JSON object";
         try
         {
-            if (body?.RootElement.ValueKind == JsonValueKind.Object)
-                return body.Deserialize<T>(ApiJson.Options)!;
+            if (body.Span.TrimStart(" \t\r\n"u8) is [(byte)'{', ..])
+                return JsonSerializer.Deserialize<T>(body.Span, ApiJson.Options)!;
         }
         catch (JsonException invalid) when (invalid.Path == "$.isDurable")
         {
@@ -190,7 +191,8 @@ internal sealed class ApiRequest(
         }
         catch (JsonException invalid)
         {
-            // The serializer's own message names .NET types.
+            // This names a repeated property. The serializer's own message names .NET types.
+            JsonBody.Parse(body).Dispose();
             problem = invalid.Path is null or "$"
                 ? "lacks a required property"
                 : $"has an unknown property or a value of the wrong type at {Shorten(invalid.Path)}";

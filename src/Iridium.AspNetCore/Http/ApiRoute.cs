@@ -136,6 +136,9 @@ internal record Guest(string Tenant, string Name)
     /// <summary>Whether the audit log has the requests that are not refused too.</summary>
     public virtual bool IsAudited => false;
 
+    /// <summary>What the audit log says in place of the URL's secret; null if it has nothing to add.</summary>
+    public virtual string? Detail => null;
+
     /// <summary>Throws an <c>ApiProblem</c> if its URL is no longer valid. A stream asks again and again.</summary>
     public virtual ValueTask RequireValidAsync() => ValueTask.CompletedTask;
 

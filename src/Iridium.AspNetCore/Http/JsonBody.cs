@@ -18,13 +18,17 @@ internal static class JsonBody
     private const int CostOfValue = 128;
 
     /// <returns>Null if the body is empty.</returns>
-    public static async Task<JsonDocument?> ReadAsync(ApiRequest request, int maxBytes, string limit)
+    public static async Task<JsonDocument?> ReadAsync(ApiRequest request, int maxBytes, string limit) =>
+        await ReadTextAsync(request, maxBytes, limit) is { IsEmpty: false } text ? Parse(text) : null;
+
+    /// <summary>Returns the body as UTF-8. It is empty or well-formed, but can repeat a property.</summary>
+    public static async Task<ReadOnlyMemory<byte>> ReadTextAsync(ApiRequest request, int maxBytes, string limit)
     {
         ReadOnlyMemory<byte> bytes = await request.ReadBytesAsync(maxBytes, limit);
         if (bytes.Span.StartsWith("\uFEFF"u8))
             bytes = bytes[3..];
         if (bytes.IsEmpty)
-            return null;
+            return bytes;
         if (request.Context.Request is { ContentType: not null } http && !http.HasJsonContentType())
             throw new ApiProblem(
                 415,
@@ -37,21 +41,28 @@ internal static class JsonBody
         {
             request.BodyBytes = bytes.Length;
             request.BodyValues = CountValues(bytes.Span, request.Options.MaxJsonValues);
-            request.Reserve(CostOfValue * request.BodyValues);
+        }
+        catch (JsonException invalid)
+        {
+            throw Invalid(invalid);
+        }
+        request.Reserve(CostOfValue * request.BodyValues);
+        return bytes;
+    }
+
+    /// <exception cref="ApiProblem">The text repeats a property.</exception>
+    public static JsonDocument Parse(ReadOnlyMemory<byte> text)
+    {
+        try
+        {
             return JsonDocument.Parse(
-                bytes,
+                text,
                 new JsonDocumentOptions { MaxDepth = MaxDepth, AllowDuplicateProperties = false }
             );
         }
         catch (Exception invalid) when (invalid is JsonException or InvalidOperationException)
         {
-            string where = invalid is JsonException { LineNumber: { } line, BytePositionInLine: { } column }
-                ? $" at line {line + 1}, byte {column + 1}"
-                : "";
-            throw ApiProblem.BadRequest(
-                $"The body is not valid JSON{where}: "
-                    + $"{ApiRequest.Shorten(invalid.Message.Split(" LineNumber:")[0], 300)}"
-            );
+            throw Invalid(invalid);
         }
     }
 
@@ -65,6 +76,16 @@ internal static class JsonBody
     {
         using JsonDocument? body = await ReadAsync(request, maxBytes ?? request.Options.MaxBodyBytes, limit);
         return new JsonArguments(body?.RootElement ?? default);
+    }
+
+    private static ApiProblem Invalid(Exception invalid)
+    {
+        string where = invalid is JsonException { LineNumber: { } line, BytePositionInLine: { } column }
+            ? $" at line {line + 1}, byte {column + 1}"
+            : "";
+        return ApiProblem.BadRequest(
+            $"The body is not valid JSON{where}: {ApiRequest.Shorten(invalid.Message.Split(" LineNumber:")[0], 300)}"
+        );
     }
 
     private static long CountValues(ReadOnlySpan<byte> json, int maxValues)

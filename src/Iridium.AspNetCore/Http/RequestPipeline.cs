@@ -1,6 +1,8 @@
 using Iridium.Actors.Tenants;
 using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Responses;
+using Iridium.Palladium;
+using Iridium.Runtime.Protocol;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 
@@ -32,11 +34,8 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
             if (route.Identify is { } identify)
             {
                 guest = await _admission.IdentifyAsync(context, identify);
-                caller = new IridiumCaller(guest.Name, IridiumRoles.None, guest.Tenant, [guest.Tenant]);
-                // A tenant can make any number of links, so all its guests have one share of the log.
-                context.Features.Set(
-                    new RequestAudit(_gate.Audit, context, caller) { Source = $"guests of {guest.Tenant}" }
-                );
+                caller = CallerOf(guest);
+                context.Features.Set(AuditOf(context, guest));
             }
             else
                 caller = await _gate.AuthorizeAsync(context, route.Roles, route.IsClusterWide, named);
@@ -50,7 +49,7 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
         {
             // The gate records its own refusals. This is a URL that is forged or no longer valid.
             if (route.Identify is not null && guest is null && failure is ApiProblem { Status: < 500 } refusal)
-                new RequestAudit(_gate.Audit, context, caller: null).Reject(refusal);
+                AuditOf(context, context.Features.Get<Guest>()).Reject(refusal);
             // A forger waits among those without an identity, and leaves the tenant's places to genuine senders.
             if (IsForged(failure))
                 await _admission.ThrottleAsync(context, tenant: null);
@@ -76,6 +75,9 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
             }
             catch (Exception failure) when (!BreaksArchive(failure) && !IsForged(failure))
             {
+                // Many calls can fail at once, long after their turns, and attributes can expand to megabytes of JSON.
+                if (failure is UncaughtException { Serialized.Length: >= ResultSize.Large })
+                    await ticket.TakeTurnAsync().WaitAsync(context.RequestAborted);
                 await FailAsync(context, route, failure, caller, ticket);
             }
         }
@@ -87,6 +89,9 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
         bool BreaksArchive(Exception failure) =>
             failure is IridiumException && route.Result == typeof(Stream) && context.Response.HasStarted;
     }
+
+    private static IridiumCaller CallerOf(Guest guest) =>
+        new(guest.Name, IridiumRoles.None, guest.Tenant, [guest.Tenant]);
 
     /// <summary>OpenTelemetry has put the path into the request's span.</summary>
     private static void RedactTrace(HttpContext context)
@@ -111,6 +116,17 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
                 + $"{(known.Length == 0 ? "none" : string.Join(", ", known))}."
         );
     }
+
+    /// <remarks>A tenant can make any number of links, so all its guests have one share of the log.</remarks>
+    /// <param name="guest">Null if the URL is forged.</param>
+    private RequestAudit AuditOf(HttpContext context, Guest? guest) =>
+        guest is null
+            ? new(_gate.Audit, context, caller: null)
+            : new(_gate.Audit, context, CallerOf(guest))
+            {
+                Source = $"guests of {guest.Tenant}",
+                Detail = guest.Detail,
+            };
 
     /// <param name="ticket">Null if the request was not admitted.</param>
     private async Task FailAsync(

@@ -29,6 +29,11 @@ internal sealed class OpenApiBuilder
         TreatNullObliviousAsNonNullable = true,
         TransformSchemaNode = (context, schema) =>
             context.TypeInfo.Type == typeof(ProgramId) ? new JsonObject { ["type"] = "string" }
+            : context.TypeInfo.Type == typeof(byte[])
+                ? new JsonObject
+                {
+                    ["type"] = context.PropertyInfo is null ? "string" : new JsonArray("string", "null"),
+                }
             : context.TypeInfo.Type == typeof(TenantIsolation) || context.TypeInfo.Type == typeof(CallId)
                 ? new JsonObject { ["type"] = new JsonArray("string", "null") }
             // Not every reader of OpenAPI accepts `true` for a schema that allows any value.

@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -17,6 +18,7 @@ internal static class ApiJson
             Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
             // A misspelled limit or address must not be taken for a missing one.
             UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+            AllowDuplicateProperties = false,
             RespectNullableAnnotations = true,
             RespectRequiredConstructorParameters = true,
             // Type hints nest up to 32 deep, and each takes two levels of a schema.
@@ -30,6 +32,7 @@ internal static class ApiJson
                 new JsonStringEnumConverter(JsonNamingPolicy.CamelCase, allowIntegerValues: false),
                 new ProgramIdConverter(),
                 new CallIdConverter(),
+                new Base64Converter(),
             },
         };
 
@@ -68,6 +71,24 @@ internal static class ApiJson
             if (property.PropertyType == typeof(ProgramStatus) && property.Get is { } get)
                 property.Get = owner => ((ProgramStatus)get(owner)!).Shown;
         }
+    }
+
+    /// <summary>The default converter rents an array as large as the text, which the pool would keep.</summary>
+    private sealed class Base64Converter : JsonConverter<byte[]>
+    {
+        public override byte[] Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
+        {
+            if (reader.TokenType != JsonTokenType.String || reader.HasValueSequence || reader.ValueIsEscaped)
+                return reader.GetBytesFromBase64();
+            if (!Base64.IsValid(reader.ValueSpan, out int length))
+                throw new JsonException();
+            byte[] bytes = new byte[length];
+            Base64.DecodeFromUtf8(reader.ValueSpan, bytes, out _, out int written);
+            return written == length ? bytes : throw new JsonException();
+        }
+
+        public override void Write(Utf8JsonWriter writer, byte[] value, JsonSerializerOptions options) =>
+            writer.WriteBase64StringValue(value);
     }
 
     private sealed class RawConverter : JsonConverter<JsonElement>

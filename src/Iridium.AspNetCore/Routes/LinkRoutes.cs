@@ -154,8 +154,11 @@ internal sealed class LinkRoutes(IServiceProvider services)
         AddHeaders(context.Response);
         LinkIssuer links = (await Node.Node.GetAsync(context.RequestAborted)).Links;
         LinkContent link = await links.OpenAsync($"{context.Request.RouteValues["secret"]}", context.RequestAborted)
-            ?? throw ApiProblem.NotFound("There is no such link. Check that all of it was copied.");
+            ?? throw ApiProblem.NotFound(
+                "There is no such link. Check that all of it was copied, or ask for a new one."
+            );
         var holder = new Holder(link, links, _tokens);
+        context.Features.Set<Guest>(holder);
         if (!HttpMethods.IsOptions(context.Request.Method))
             await holder.RequireValidAsync();
         if (HttpMethods.IsPost(context.Request.Method))
@@ -179,7 +182,6 @@ internal sealed class LinkRoutes(IServiceProvider services)
     {
         var holder = (Holder)request.Guest!;
         LinkContent link = holder.Link;
-        request.Audit.Detail = link.Describe();
         return await holder.Links.BindAsync(link, request.Cancellation) ?? throw Gone;
     }
 
@@ -223,6 +225,8 @@ internal sealed class LinkRoutes(IServiceProvider services)
     private sealed record Holder(LinkContent Link, LinkIssuer Links, TokenCache Tokens) : Guest(Link.Tenant, "link")
     {
         public override bool IsAudited => true;
+
+        public override string Detail => Link.Describe();
 
         public override ApiProblem Conceal(ApiProblem problem) => LinkRoutes.Conceal(problem);
 

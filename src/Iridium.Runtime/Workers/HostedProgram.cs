@@ -90,7 +90,11 @@ internal sealed class HostedProgram
         if (step.IsCommitted)
             _runtime.Committed();
         if (!_runtime.IsLive)
+        {
             Replay(step);
+            if (_runtime.IsLive)
+                _observer.Runs.NoteRunningCall();
+        }
         int handled = 0;
         if (_runtime.IsLive)
         {

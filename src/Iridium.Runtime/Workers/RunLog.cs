@@ -93,19 +93,27 @@ internal sealed class RunLog(ProgramRuntime runtime)
         _running = null;
     }
 
+    /// <summary>Has the next commit write which call runs now, and that the previous one waits.</summary>
+    /// <remarks>
+    /// A replay must end with this. The store may have its last call as running, and would never learn that it waits.
+    /// </remarks>
+    public void NoteRunningCall()
+    {
+        Call? running = runtime.IsIdle || runtime.Execution.HasEnded ? null : runtime.RunningCall;
+        if (ReferenceEquals(running, _running))
+            return;
+        // Only one call runs at a time, so the thousands that may wait cost a commit nothing.
+        if (_running is not null && Report(_running, hasFailed: false) is { } previous)
+            _changed[previous.Key] = previous with { Status = RunStatus.Waiting };
+        if (running is not null && Report(running, hasFailed: false) is { } run)
+            _changed[run.Key] = run with { Status = RunStatus.Running };
+        _running = running;
+    }
+
     /// <summary>Returns the runs for the next commit, in the order of their starts.</summary>
     public ProgramRun[] Take()
     {
-        Call? running = runtime.IsIdle || runtime.Execution.HasEnded ? null : runtime.RunningCall;
-        if (!ReferenceEquals(running, _running))
-        {
-            // Only one call runs at a time, so the thousands that may wait cost a commit nothing.
-            if (_running is not null)
-                Report(_running, hasFailed: false);
-            if (running is not null && Report(running, hasFailed: false) is { } run)
-                _changed[run.Key] = run with { Status = RunStatus.Running };
-            _running = running;
-        }
+        NoteRunningCall();
         ProgramRun[] taken = _changed.Count == 0 ? [] : [.. _changed.Values];
         _changed.Clear();
         return taken;

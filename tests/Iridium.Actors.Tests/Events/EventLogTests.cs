@@ -11,6 +11,34 @@ namespace Iridium.Actors.Tests.Events;
 /// <summary>Events and their runs can be found, measured and erased.</summary>
 public sealed class EventLogTests : EventTest
 {
+    [Fact]
+    public async Task A_run_that_was_running_before_a_restart_is_listed_as_waiting_once_it_waits()
+    {
+        await DeployAsync("app", "@on('a', per='subject')\nasync def take(event):\n  wait()\n  await until(lambda: 0)");
+        await PublishAsync("a", subject: "a");
+        await RunsAsync(RunStatus.Running, 1);
+        await Host.DisposeAsync();
+        Released.SetResult();
+
+        await StartNodeAsync(faults: null);
+
+        await RunsAsync(RunStatus.Waiting, 1);
+    }
+
+    [Fact]
+    public async Task A_clients_events_do_not_run_up_an_endless_debt()
+    {
+        await DeployAsync("app", Sync);
+        await Client.GetDeploymentHandle("app").SetStateAsync(DeploymentState.Paused);
+        await Host.Tenants.SetLimitsAsync(Client.Tenant, new TenantLimits { MaxFuelPerSecond = 100 });
+
+        for (int step = 0; step < 100; step++)
+            await PublishAsync("open", subject: "a");
+
+        // Each event costs ten seconds of this rate.
+        Assert.InRange(Host.Services.Tenants[Client.Tenant].FuelRate!.Delay.TotalSeconds, 0, 100);
+    }
+
     /// <summary>Without its waiting events, an instance would fire the timers that are behind them.</summary>
     [Theory]
     [InlineData(1)]

@@ -19,10 +19,25 @@ public sealed class LinkKeyTests : StoreTest
     public async Task A_revocation_concerns_one_tenant()
     {
         await Store.Tenants.UpdateAsync("globex", new TenantChange());
-        await Store.Tenants.UpdateAsync(Tenant, new TenantChange { RevokesLinks = true });
-        await Store.Tenants.UpdateAsync(Tenant, new TenantChange { RevokesLinks = true });
+        long first = await RevokeAsync(Tenant, Now);
 
-        Assert.Equal(2, (await Store.Tenants.FindAsync(Tenant))!.LinkEpoch);
+        Assert.True(await RevokeAsync(Tenant, Now.AddHours(-1)) > first);
         Assert.Equal(0, (await Store.Tenants.FindAsync("globex"))!.LinkEpoch);
+    }
+
+    [Fact]
+    public async Task A_revocation_after_a_restore_covers_the_links_of_the_lost_time()
+    {
+        await RevokeAsync(Tenant, Now);
+        long lost = await RevokeAsync(Tenant, Now.AddMinutes(1));
+
+        // The other tenant stands for a backup that has seen neither revocation.
+        Assert.True(await RevokeAsync("restored", Now.AddMinutes(2)) > lost);
+    }
+
+    private async Task<long> RevokeAsync(string tenant, DateTimeOffset now)
+    {
+        await Store.Tenants.UpdateAsync(tenant, new TenantChange { LinksRevokedAt = now });
+        return (await Store.Tenants.FindAsync(tenant))!.LinkEpoch;
     }
 }

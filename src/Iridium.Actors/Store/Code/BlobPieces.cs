@@ -44,13 +44,15 @@ internal static class BlobPieces
         }
     }
 
-    /// <summary>Writes the pieces of a blob that is held, in short transactions.</summary>
-    /// <remarks>Until the last one, the blob is incomplete, and nothing may refer to it.</remarks>
-    /// <exception cref="ProgramNotFoundException">Its owner has been deleted meanwhile.</exception>
-    public static async Task PutAsync(SqlDatabase database, BlobHash whole, ReadOnlyMemory<byte> blob)
+    /// <summary>Returns the short transactions that write the pieces of a blob that is held, in their order.</summary>
+    /// <remarks>
+    /// Until the last one, the blob is incomplete, and nothing may refer to it. Each throws a
+    /// <see cref="ProgramNotFoundException"/> if the blob's owner has been deleted meanwhile.
+    /// </remarks>
+    public static IEnumerable<Func<SqlTransaction, ValueTask<bool>>> StepsOf(BlobHash whole, ReadOnlyMemory<byte> blob)
     {
         foreach (Piece[] pieces in Of(blob).Chunk(PiecesPerTransaction))
-            await database.WriteAsync("blob", transaction => WriteAsync(transaction, pieces)).ConfigureAwait(false);
+            yield return transaction => WriteAsync(transaction, pieces);
 
         async ValueTask<bool> WriteAsync(SqlTransaction transaction, Piece[] pieces)
         {

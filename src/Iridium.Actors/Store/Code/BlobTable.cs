@@ -110,12 +110,17 @@ internal sealed class BlobTable(SqlDatabase database)
     /// <summary>Completes the blobs of a committed transaction. Only then may a version refer to them.</summary>
     public static async Task EndPutAsync(SqlDatabase database, IEnumerable<(BlobHash, ReadOnlyMemory<byte>)> blobs)
     {
-        foreach ((BlobHash hash, ReadOnlyMemory<byte> blob) in blobs)
-        {
-            if (BlobPieces.AreWrittenApart(blob))
-                await BlobPieces.PutAsync(database, hash, blob).ConfigureAwait(false);
-        }
+        foreach (Func<SqlTransaction, ValueTask<bool>> step in RemainingSteps(blobs))
+            await database.WriteAsync("blob", step).ConfigureAwait(false);
     }
+
+    /// <summary>Returns the transactions of <see cref="EndPutAsync"/>, for a caller that must add to each.</summary>
+    public static IEnumerable<Func<SqlTransaction, ValueTask<bool>>> RemainingSteps(
+        IEnumerable<(BlobHash Hash, ReadOnlyMemory<byte> Data)> blobs
+    ) =>
+        blobs
+            .Where(blob => BlobPieces.AreWrittenApart(blob.Data))
+            .SelectMany(blob => BlobPieces.StepsOf(blob.Hash, blob.Data));
 
     private Task<bool> IsNewAsync(string tenant, BlobHash hash) =>
         database.FindAsync<bool>($"SELECT {IsUnused($"{hash.Hex}", $"AND tenant = {TenantTable.IdOf(tenant)}")}");

@@ -11,7 +11,7 @@ internal sealed record TenantChange
 
     public bool? IsSuspended { get; init; }
 
-    public bool RevokesLinks { get; init; }
+    public DateTimeOffset? LinksRevokedAt { get; init; }
 
     /// <summary>Whether <see cref="Isolation"/> is set, which can be to null.</summary>
     public bool SetsIsolation { get; init; }
@@ -184,8 +184,14 @@ internal sealed class TenantTable(SqlDatabase database)
             long id = await CreateAndLockAsync(transaction, tenant);
             if (change.IsSuspended is { } value)
                 new PauseTable(database).SetSuspended(transaction, id, value);
-            if (change.RevokesLinks)
-                transaction.Add($"UPDATE iridium_tenant SET link_epoch = link_epoch + 1 WHERE id = {id}");
+            // A counter would repeat its values after a restore, and spare the links that were made with them.
+            if (change.LinksRevokedAt?.ToUnixTimeMilliseconds() is { } now)
+                transaction.Add(
+                    $"""
+                    UPDATE iridium_tenant
+                    SET link_epoch = CASE WHEN link_epoch < {now} THEN {now} ELSE link_epoch + 1 END WHERE id = {id}
+                    """
+                );
             if (change.Grants is { } grants)
                 transaction.Add($"UPDATE iridium_tenant SET grants = {grants.ToStored()} WHERE id = {id}");
             if (change.Isolation is { Kind: IsolationKind.Shared })

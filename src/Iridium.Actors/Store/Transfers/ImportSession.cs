@@ -64,8 +64,19 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         _stagedBatches++;
         _joined ??= joined;
         database.Storage.Add(tenant, batch.StoredBytes);
-        await BlobTable.EndPutAsync(database, batch.Blobs).ConfigureAwait(false);
+        // These are counted too, or a failover that loses the last one would publish a truncated blob.
+        foreach (Func<SqlTransaction, ValueTask<bool>> step in BlobTable.RemainingSteps(batch.Blobs))
+        {
+            await database.WriteAsync("import", transaction => CountAsync(transaction, step)).ConfigureAwait(false);
+            _stagedBatches++;
+        }
         await RequireRoomAsync().ConfigureAwait(false);
+
+        async ValueTask<bool> CountAsync(SqlTransaction transaction, Func<SqlTransaction, ValueTask<bool>> step)
+        {
+            await LockAsync(transaction);
+            return await step(transaction);
+        }
     }
 
     /// <inheritdoc cref="TenantSettings.WriteAsync" path="/returns"/>

@@ -67,6 +67,33 @@ public sealed class AuditTests(SecuredApplication app) : IClassFixture<SecuredAp
     }
 
     [Fact]
+    public async Task Expressions_and_the_queries_of_guests_are_left_out()
+    {
+        ProgramHandle cart = await StartCartAsync();
+        string link = $"{await cart.CreateLinkAsync("add", ["tea"])}"[app.Api.Length..];
+
+        await app.SendAsync("GET /programs?deployment=cart&where='hidden'", null, app.Admin, TenantHeader);
+        await app.SendAsync($"POST {link}?hidden=1");
+
+        Assert.Contains(Entries, entry => entry.Contains("GET /iridium/programs?deployment=cart&where=... ->"));
+        Assert.Contains(Entries, entry => entry.Contains("POST /iridium/links/iru_... ->"));
+        Assert.DoesNotContain(Entries, entry => entry.Contains("hidden"));
+    }
+
+    [Fact]
+    public async Task The_use_of_a_revoked_link_is_recorded_with_its_tenant_and_id()
+    {
+        ProgramHandle cart = await StartCartAsync();
+        string link = $"{await cart.CreateLinkAsync("add", ["tea"])}"[app.Api.Length..];
+        (await app.SendAsync("DELETE /links", null, app.Admin, $"{TenantHeader}-misspelled")).Is(404);
+        (await app.SendAsync("DELETE /links", null, app.Admin, TenantHeader)).Is(204);
+
+        (await app.SendAsync($"POST {link}")).Is(410);
+
+        Assert.Contains(Entries, entry => Regex.IsMatch(entry, @"^Rejected link .* -> 410 .* link \w+ to add\(\)"));
+    }
+
+    [Fact]
     public async Task Links_and_forgeries_are_recorded()
     {
         ProgramHandle cart = await StartCartAsync();
