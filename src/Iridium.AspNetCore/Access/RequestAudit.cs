@@ -2,7 +2,6 @@ using Iridium.Actors.Diagnostics;
 using Iridium.AspNetCore.Responses;
 using Iridium.Palladium.Errors;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Primitives;
 
 namespace Iridium.AspNetCore.Access;
 
@@ -57,12 +56,16 @@ internal sealed class RequestAudit(AuditLog log, HttpContext context, IridiumCal
     /// </remarks>
     private string PathOf(HttpRequest request)
     {
-        IEnumerable<KeyValuePair<string, StringValues>> query = request.Query.Select(parameter =>
-            Expressions.Contains(parameter.Key)
-                ? KeyValuePair.Create(parameter.Key, new StringValues("..."))
-                : parameter
-        );
-        QueryString shown = caller is { Roles: not IridiumRoles.None } ? QueryString.Create(query) : default;
-        return Excerpt.Of(UrlSecret.Redact($"{request.PathBase}{request.Path}{shown}"), 600, "...");
+        bool showsQuery = request.QueryString.HasValue && caller is { Roles: not IridiumRoles.None };
+        string query = showsQuery
+            ? $"?{string.Join('&', request.QueryString.Value![1..].Split('&').Select(Mask))}"
+            : "";
+        return Excerpt.Of(UrlSecret.Redact($"{request.PathBase}{request.Path}{query}"), 600, "...");
+
+        static string Mask(string parameter)
+        {
+            string name = parameter.Split('=', 2)[0];
+            return Expressions.Contains(Uri.UnescapeDataString(name)) ? $"{name}=..." : parameter;
+        }
     }
 }
