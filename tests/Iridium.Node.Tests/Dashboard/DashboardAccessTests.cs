@@ -502,11 +502,11 @@ public sealed class DashboardAccessTests(DashboardHost host)
         string api = Iridium.Dashboard.Web.Assets.MonacoModule("editor.api");
 
         string monaco = await client.GetStringAsync($"tokens/assets/any/monaco/{api}.js");
-        string loader = await client.GetStringAsync("tokens/assets/any/monaco/loader.js");
         string sanitizer = await client.GetStringAsync("tokens/assets/any/purify.min.js");
 
         Assert.DoesNotContain("@license DOMPurify", monaco);
-        Assert.Contains($"{pinned.GetProperty("monaco-editor")}", monaco + loader);
+        // Monaco's files do not state their version, but this name has a hash of the content. Update both together.
+        Assert.Equal(("0.55.1", "editor.api-CalNCsUg"), ($"{pinned.GetProperty("monaco-editor")}", api));
         Assert.StartsWith($"/*! @license DOMPurify {pinned.GetProperty("dompurify")} ", sanitizer);
     }
 
