@@ -80,7 +80,7 @@ CREATE TABLE iridium_tenant (
     max_concurrent_jobs INTEGER,
     isolation TEXT,
     grants TEXT NOT NULL DEFAULT '',
-    link_epoch INTEGER NOT NULL DEFAULT 0,  -- How often it has revoked its links.
+    link_epoch INTEGER NOT NULL DEFAULT 0,  -- Grows when it revokes its links.
     expired_deletion INTEGER NOT NULL DEFAULT 0, -- The number of its latest deletion whose row has expired.
     stored_bytes INTEGER NOT NULL DEFAULT 0, -- Code, state, results and unfinished work.
     history_bytes INTEGER NOT NULL DEFAULT 0,
