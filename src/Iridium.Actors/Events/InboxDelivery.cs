@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Iridium.Actors.Membership;
 using Iridium.Actors.Store;
+using Iridium.Actors.Store.Sql;
 
 namespace Iridium.Actors.Events;
 
@@ -51,11 +52,11 @@ internal sealed class InboxDelivery(StoreSession session, ClusterMembership memb
     public void SweepNext() => Volatile.Write(ref _sweepAt, long.MinValue);
 
     /// <summary>Scans each range that has due rows. Only the scheduler calls it, one call at a time.</summary>
-    /// <returns>Whether a schedule occurs by <paramref name="horizon"/>.</returns>
-    public async Task<bool> PollAsync(DateTimeOffset horizon)
+    /// <returns>What else is due by <paramref name="horizon"/>.</returns>
+    public async Task<DueWork> PollAsync(DateTimeOffset horizon, IEnumerable<SqlText>? housekeeping)
     {
         if (session.Store is not { } store)
-            return false;
+            return DueWork.None;
         long now = environment.Milliseconds;
         TimeSpan? window = TimeSpan.FromMilliseconds(now - _polledAt) + CommitTime;
         if (now >= Volatile.Read(ref _sweepAt))
@@ -63,8 +64,8 @@ internal sealed class InboxDelivery(StoreSession session, ClusterMembership memb
             window = null;
             Volatile.Write(ref _sweepAt, now + SweepMilliseconds);
         }
-        (IEnumerable<InboxRange> ranges, bool hasOccurrences) = await store
-            .Inbox.PollAsync(horizon, window, withHealth: DeliversHealth)
+        (IEnumerable<InboxRange> ranges, DueWork work) = await store
+            .Inbox.PollAsync(horizon, window, withHealth: DeliversHealth, housekeeping: housekeeping)
             .ConfigureAwait(false);
         // A node that polls only for its handler of health events leaves the events of programs to the coordinator.
         if (membership.View is { DeliversHealth: true } view && view.Coordinator?.Profile.Id != view.Self.Profile.Id)
@@ -75,7 +76,7 @@ internal sealed class InboxDelivery(StoreSession session, ClusterMembership memb
         _polledAt = now;
         if (DeliversHealth)
             await store.HealthNotices.RegisterAsync().ConfigureAwait(false);
-        return hasOccurrences;
+        return work;
     }
 
     private void Start(InboxScan scan, TaskCompletionSource? done = null) =>

@@ -125,6 +125,7 @@ internal sealed class GuardianActor : ReceiveActor
             node.Session,
             node.Membership,
             node.Transmitter,
+            node.Routes,
             node.Tenants,
             node.Requests,
             node.Inbox,

@@ -10,8 +10,7 @@ namespace Iridium.Actors.Jobs;
 /// </summary>
 internal sealed class JobActor : ReceiveActor, IWithTimers, IJobHost
 {
-    /// <summary>Trades how soon a job from another node is noticed against queries on an idle store.</summary>
-    private static readonly TimeSpan ReadInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly Func<JobQueue.Step, Task<int?>> _runStep;
     private readonly StoreSession _session;
@@ -31,6 +30,7 @@ internal sealed class JobActor : ReceiveActor, IWithTimers, IJobHost
         _membership = membership;
         _environment = environment;
         _machine = new JobMachine(this);
+        Receive<Tick>(_ => _machine.OnTick());
         Receive<ReadJobs>(_ => _machine.Refresh());
         Receive<JobsRead>(read => _machine.OnJobsRead(read.Jobs));
         Receive<StartSteps>(_ => _machine.StartDueSteps());
@@ -42,6 +42,8 @@ internal sealed class JobActor : ReceiveActor, IWithTimers, IJobHost
     public sealed record ReadJobs;
 
     private sealed record JobsRead(IReadOnlyList<JobRecord>? Jobs);
+
+    private sealed record Tick;
 
     private sealed record StartSteps;
 
@@ -57,7 +59,7 @@ internal sealed class JobActor : ReceiveActor, IWithTimers, IJobHost
 
     StoreStatus IJobHost.Store => _session.Status;
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(ReadJobs), new ReadJobs(), ReadInterval);
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TickInterval);
 
     void IJobHost.ReadJobs() =>
         _session

@@ -36,6 +36,7 @@ internal sealed class JobMachine(IJobHost host)
     private readonly JobQueue _queue = new();
     private bool _isReading;
     private bool _isReadStale;
+    private bool _hasJobs;
 
     /// <summary>
     /// The oldest node that hosts programs runs the jobs. If there is none, every node runs the deletions, because they
@@ -44,7 +45,14 @@ internal sealed class JobMachine(IJobHost host)
     private bool IsResponsible =>
         host.View.Coordinator is not { } oldest || oldest.Profile.Id == host.View.Self.Profile.Id;
 
-    /// <summary>A job may have been started, by any node. Call this regularly.</summary>
+    /// <summary>Call this regularly. The coordinator's poll finds new jobs, so an idle cluster needs no read.</summary>
+    public void OnTick()
+    {
+        if (_hasJobs || host.View.Coordinator is null)
+            Refresh();
+    }
+
+    /// <summary>A job may have been started, by any node.</summary>
     public void Refresh()
     {
         _isReadStale = _isReading;
@@ -62,6 +70,7 @@ internal sealed class JobMachine(IJobHost host)
     {
         Invariant.Require(_isReading, "Jobs are read on request.");
         _isReading = false;
+        _hasJobs = jobs is not [];
         bool hasLease = host.Store.HasLease;
         // A job of a kind that a newer release has added waits until a node of that release runs the jobs.
         if (jobs is not null)

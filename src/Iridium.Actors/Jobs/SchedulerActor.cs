@@ -26,7 +26,6 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
     /// <summary>Bounds the burst of activations, because a page of stalled programs is woken at once.</summary>
     private const int StalledPage = 100;
 
-    /// <summary>Trades how soon due work is noticed against queries on an idle store.</summary>
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly Parts _parts;
@@ -48,7 +47,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
         Receive<Released>(released => _machine.OnReleased(released.Programs));
         Receive<WorkFound>(found => _machine.OnWorkFound(found.Nodes, found.HasDueWork));
         Receive<Maintained>(_ => _machine.OnMaintained());
-        Receive<Polled>(polled => _machine.OnPolled(polled.HasOccurrences));
+        Receive<Polled>(polled => _machine.OnPolled(polled.Work));
         Receive<OccurrencesPublished>(_ => _machine.OnOccurrencesPublished());
         Receive<Swept>(swept => _machine.OnSwept(swept.HasMore));
     }
@@ -58,6 +57,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
         StoreSession Session,
         ClusterMembership Membership,
         Transmitter Transmitter,
+        Routes Routes,
         TenantRegistry Tenants,
         RequestBudget Requests,
         InboxDelivery Inbox,
@@ -83,7 +83,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
 
     private sealed record Maintained;
 
-    private sealed record Polled(bool HasOccurrences);
+    private sealed record Polled(DueWork Work);
 
     private sealed record OccurrencesPublished;
 
@@ -146,8 +146,14 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
             return new Released(programs);
         });
 
-    void ISchedulerHost.PollInbox() =>
-        Run(new Polled(false), async _ => new Polled(await _parts.Inbox.PollAsync(Horizon).ConfigureAwait(false)));
+    /// <remarks>One damaged table fails the whole poll, and must not stop the work that the others have.</remarks>
+    void ISchedulerHost.Poll(bool withHousekeeping) => Run(new Polled(DueWork.All), async store =>
+        {
+            var housekeeping = withHousekeeping ? store.Sweeper.Queries(_parts.Clock.Now, _parts.Clock.StoreNow) : null;
+            return new Polled(await _parts.Inbox.PollAsync(Horizon, housekeeping).ConfigureAwait(false));
+        });
+
+    void ISchedulerHost.ReadJobs() => _parts.Routes.LocalJobs.Tell(new JobActor.ReadJobs());
 
     void ISchedulerHost.PublishOccurrences() => Run(new OccurrencesPublished(), async store =>
         {
@@ -159,28 +165,29 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
         {
             if (!await _parts.Session.PeekAsync().ConfigureAwait(false))
                 return new Maintained();
-            bool hasPrograms = await store.Catalog.HasDueOrStalledAsync(Horizon).ConfigureAwait(false);
-            IReadOnlyList<JobRecord> jobs = await store.Jobs.ListRunningAsync().ConfigureAwait(false);
-            (InboxRange[] inbox, bool hasOccurrences) = await store
-                .Inbox.PollAsync(Horizon, withHealth: store.HealthNotices.HasHandler)
+            (InboxRange[] inbox, DueWork work) = await store
+                .Inbox.PollAsync(
+                    Horizon,
+                    withHealth: store.HealthNotices.HasHandler,
+                    housekeeping: [store.Health.Sweepable(_parts.Clock.Now)]
+                )
                 .ConfigureAwait(false);
-            bool hasDueWork =
-                hasPrograms
-                || inbox.Length > 0
-                || hasOccurrences
-                || jobs.Any(job => !job.IsDeletion)
-                || await store.Health.HasWorkAsync(_parts.Clock.Now).ConfigureAwait(false);
+            bool hasDueWork = inbox.Length > 0 || (work & ~DueWork.Jobs) != DueWork.None;
+            if (work.HasFlag(DueWork.Jobs))
+                hasDueWork |= (await store.Jobs.ListRunningAsync().ConfigureAwait(false)).Any(job => !job.IsDeletion);
             return new WorkFound(_parts.Session.Status.Nodes, hasDueWork);
         });
 
     void ISchedulerHost.DemandLease() => _parts.Session.DemandAsync().PipeTo(Self, success: () => new Maintained());
 
-    void ISchedulerHost.Sweep() => Run(new Swept(HasMore: false), async store =>
+    void ISchedulerHost.Sweep(bool hasRows) => Run(new Swept(HasMore: false), async store =>
         {
             try
             {
                 return new Swept(
-                    await store.Sweeper.SweepAsync(_parts.Clock.Now, _parts.Clock.StoreNow).ConfigureAwait(false)
+                    await store
+                        .Sweeper.SweepAsync(_parts.Clock.Now, _parts.Clock.StoreNow, hasRows)
+                        .ConfigureAwait(false)
                 );
             }
             finally

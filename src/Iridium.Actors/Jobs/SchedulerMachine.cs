@@ -34,8 +34,13 @@ internal interface ISchedulerHost
     /// <summary>Releases a page of a node's programs, and calls <see cref="SchedulerMachine.OnReleased"/>.</summary>
     void Release(NodeRecord node);
 
-    /// <summary>Delivers what is due in the inbox, and calls <see cref="SchedulerMachine.OnPolled"/>.</summary>
-    void PollInbox();
+    /// <summary>
+    /// Delivers what is due in the inbox, and passes what else may be due to <see cref="SchedulerMachine.OnPolled"/>.
+    /// </summary>
+    void Poll(bool withHousekeeping);
+
+    /// <summary>Has the node run the jobs that are in the store.</summary>
+    void ReadJobs();
 
     /// <summary>Calls <see cref="SchedulerMachine.OnOccurrencesPublished"/>.</summary>
     void PublishOccurrences();
@@ -47,7 +52,8 @@ internal interface ISchedulerHost
     void DemandLease();
 
     /// <summary>Applies retention to a page of rows, and calls <see cref="SchedulerMachine.OnSwept"/>.</summary>
-    void Sweep();
+    /// <param name="hasRows">False if the poll has found none.</param>
+    void Sweep(bool hasRows);
 }
 
 /// <summary>
@@ -57,7 +63,8 @@ internal interface ISchedulerHost
 /// </summary>
 /// <remarks>
 /// Only the oldest node with a lease does this work. Everything is idempotent, so an overlap does no harm. Timers,
-/// recovery and the sweep never wait for each other.
+/// recovery and the sweep never wait for each other. One poll says which of them have work, so an idle node
+/// runs no other query.
 /// </remarks>
 internal sealed class SchedulerMachine(ISchedulerHost host)
 {
@@ -67,16 +74,20 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
     /// <summary>Retention is less urgent than timers, so its queries do not run on every tick.</summary>
     private const long SweepMilliseconds = 2000;
 
-    /// <summary>The longest that a watch waits if the node that has made it due does not deliver it.</summary>
-    private const long InboxMilliseconds = 750;
+    /// <summary>Every second tick, even if that is a little early.</summary>
+    private const long PollMilliseconds = 400;
 
     private readonly DueQueue _due = new();
-    private long _inboxAt;
+    private DueWork _work = DueWork.All;
+    private long _pollAt;
+    private bool _isPolling;
+    private bool _isSweepWanted;
+    private bool _isPollForSweep;
     private long _sweepAt = host.Milliseconds + SweepMilliseconds;
     private int _maintenanceInFlight;
     private bool _hasMoreToRelease;
     private bool _isSurveying;
-    private bool _isOccurrenceNear;
+
     private bool _isPublishing;
     private bool _isSweeping;
     private bool _isRetrying;
@@ -95,7 +106,7 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
         bool isIdleAlone = store is { IsStandalone: true, HasLease: false, IsDemanded: false };
         // The coordinator has no handler of health events, so it cannot deliver them.
         if (store.IsUsable && !IsResponsible && host.View.DeliversHealth)
-            ContinueMaintenance();
+            Poll();
         if (!store.IsUsable || !(IsResponsible || isIdleAlone))
             return;
         bool isSweepDue = host.Milliseconds >= _sweepAt;
@@ -157,6 +168,8 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
         {
             Coverage.Reach(RareBranch.NodeReleased);
             _hasMoreToRelease = true;
+            _work |= DueWork.Programs;
+            Survey();
         }
         OnMaintained();
     }
@@ -176,11 +189,20 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
             OnMaintained();
     }
 
-    /// <param name="hasOccurrences">Whether a deployment's schedule occurs within <see cref="ReadAhead"/>.</param>
-    public void OnPolled(bool hasOccurrences)
+    public void OnPolled(DueWork work)
     {
-        _isOccurrenceNear = hasOccurrences;
-        OnMaintained();
+        _isPolling = false;
+        _work = work;
+        if (!IsResponsible || !host.Store.IsUsable)
+            return;
+        Survey();
+        if (work.HasFlag(DueWork.Jobs))
+            host.ReadJobs();
+        if (_isPollForSweep)
+        {
+            _isSweeping = true;
+            host.Sweep(hasRows: work.HasFlag(DueWork.Housekeeping));
+        }
     }
 
     public void OnOccurrencesPublished() => _isPublishing = false;
@@ -189,7 +211,11 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
     {
         Invariant.Require(_maintenanceInFlight > 0, "Maintenance ends only after it has been started.");
         _maintenanceInFlight--;
-        ContinueMaintenance();
+        if (_maintenanceInFlight == 0 && _hasMoreToRelease)
+        {
+            _hasMoreToRelease = false;
+            OnTick();
+        }
     }
 
     /// <remarks>
@@ -200,28 +226,22 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
     {
         _isSweeping = hasMore && IsResponsible && host.Store.IsUsable;
         if (_isSweeping)
-            host.Sweep();
+            host.Sweep(hasRows: true);
     }
 
     private void Coordinate(StoreStatus store, bool isSweepDue)
     {
-        if (!_isSurveying)
-        {
-            _isSurveying = true;
-            host.Survey();
-        }
-        if (_isOccurrenceNear && !_isPublishing)
+        _isSweepWanted |= isSweepDue;
+        Poll();
+        Survey();
+        if (_work.HasFlag(DueWork.Occurrences) && !_isPublishing)
         {
             _isPublishing = true;
             host.PublishOccurrences();
         }
         if (_maintenanceInFlight == 0)
             ReleaseNodes(store.Nodes);
-        if (isSweepDue && !_isSweeping)
-        {
-            _isSweeping = true;
-            host.Sweep();
-        }
+
         if (!_isRetrying)
             RetryStalled(isSweepDue);
     }
@@ -231,7 +251,7 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
         long[] hosts = [.. host.View.Hosts.Select(peer => peer.Profile.Id)];
         if (hosts.Except(_triedHosts).Any())
             (_triedHosts, _retriedUpTo, _isInFullPass) = (hosts, null, true);
-        _isRetrying = isSweepDue || _isInFullPass;
+        _isRetrying = (isSweepDue && _work.HasFlag(DueWork.StalledPrograms)) || _isInFullPass;
         if (_isRetrying)
             host.RetryStalled(_retriedUpTo);
     }
@@ -244,24 +264,25 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
             _maintenanceInFlight++;
             host.Release(node);
         }
-        ContinueMaintenance();
     }
 
-    private void ContinueMaintenance()
+    private void Poll()
     {
-        if (_maintenanceInFlight > 0)
+        if (_isPolling || host.Milliseconds < _pollAt)
             return;
-        if (host.Milliseconds >= _inboxAt)
-        {
-            _inboxAt = host.Milliseconds + InboxMilliseconds;
-            _maintenanceInFlight++;
-            host.PollInbox();
-        }
-        else if (_hasMoreToRelease)
-        {
-            _hasMoreToRelease = false;
-            OnTick();
-        }
+        _isPolling = true;
+        _pollAt = host.Milliseconds + PollMilliseconds;
+        _isPollForSweep = _isSweepWanted && !_isSweeping;
+        _isSweepWanted = false;
+        host.Poll(withHousekeeping: _isPollForSweep);
+    }
+
+    private void Survey()
+    {
+        if (_isSurveying || !_work.HasFlag(DueWork.Programs))
+            return;
+        _isSurveying = true;
+        host.Survey();
     }
 
     private void WakeDue()

@@ -232,7 +232,7 @@ public sealed class HealthEventTests : EventTest
     /// <returns>The last word of each type in the tenant's log.</returns>
     private async Task<string> SweepAsync(string tenant = ProgramId.DefaultTenant)
     {
-        while (await Store.Health.HasWorkAsync(Host.Services.Clock.Now))
+        while (await Store.Database.FindAsync(Store.Health.Sweepable(Host.Services.Clock.Now), _ => true))
             await Store.Health.SweepAsync(Host.Services.Clock.Now);
         List<LoggedEvent> log = await Client.ForTenant(tenant).ListEventsAsync().ToListAsync();
         return string.Join(' ', log.Select(one => one.Type.Split('.')[^1]));

@@ -110,7 +110,7 @@ public sealed class NextReleaseTests : IDisposable
         Assert.Equal((Next, 0), (row.State.Crashes!.NeededLevel, row.State.Crashes.Strikes));
         Assert.Equal([Id], await store.Catalog.ListStalledAsync(after: null, limit: 10));
         Assert.Empty(await store.Catalog.ListStalledAsync(after: Id, limit: 10));
-        Assert.True(await store.Catalog.HasDueOrStalledAsync(DateTimeOffset.UnixEpoch));
+        Assert.Equal(DueWork.StalledPrograms, (await store.Inbox.PollAsync(DateTimeOffset.UnixEpoch)).Work);
         Assert.Equal(entries, (await store.History.LoadAsync(row.Instance)).SequenceNr);
     }
 

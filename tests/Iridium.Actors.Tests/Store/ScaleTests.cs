@@ -158,7 +158,12 @@ public sealed class ScaleTests : StoreTest
         yield return ("load", () => store.History.LoadAsync(program.Instance));
         yield return ("output", () => store.Output.ReadAsync(program.Instance, 0, 10));
         yield return ("stalled", () => store.Catalog.ListStalledAsync(null, Page));
-        yield return ("any due", () => store.Catalog.HasDueOrStalledAsync(Now.AddDays(-1)));
+        yield return ("any due", () =>
+            store.Inbox.PollAsync(
+                Now.AddDays(-1),
+                housekeeping: store.Sweeper.Queries(Now.AddDays(-1), Now.AddDays(-1))
+            )
+        );
         yield return ("due", () => store.Catalog.ListDueProgramsAsync(Now, null, Page));
         yield return ("later page of due", () =>
             store.Catalog.ListDueProgramsAsync(

@@ -16,7 +16,7 @@ internal sealed class CatalogQueries(SqlDatabase database)
     );
 
     /// <summary>The programs that no node could run at the last attempt, except the paused ones.</summary>
-    private static readonly SqlText Stalled = $"""
+    public static readonly SqlText Stalled = $"""
         FROM iridium_program p {Db.Index("iridium_program_status")}
         WHERE p.status = 'stalled' AND p.status <> 'idle' AND {PauseTable.ProgramMayRun} AND {CatalogTable.IsVisible}
         """;
@@ -289,15 +289,13 @@ internal sealed class CatalogQueries(SqlDatabase database)
             row => new ProgramId(row.Text("tenant_name"), row.Text("name"))
         );
 
-    public Task<bool> HasDueOrStalledAsync(DateTimeOffset until) =>
-        database.FindAsync<bool>(
-            $"""
-            SELECT 1 WHERE EXISTS (SELECT 1 {Stalled}) OR (
-                SELECT 1 FROM iridium_program p {Db.Index("iridium_program_wake")}
-                WHERE NOT p.is_parked AND p.wake_at <= {until} AND {PauseTable.ProgramMayRun}
-                    AND {CatalogTable.IsVisible} ORDER BY p.wake_at LIMIT 1) IS NOT NULL
-            """
-        );
+    /// <summary>Returns a query for the first program that is due by a time.</summary>
+    public static SqlText FirstDue(DateTimeOffset until) =>
+        $"""
+            SELECT 1 FROM iridium_program p {Db.Index("iridium_program_wake")}
+            WHERE NOT p.is_parked AND p.wake_at <= {until} AND {PauseTable.ProgramMayRun} AND {CatalogTable.IsVisible}
+            ORDER BY p.wake_at LIMIT 1
+            """;
 
     /// <summary>Returns those of the instances that have not been deleted.</summary>
     public Task<IReadOnlyList<long>> FindInstancesAsync(long[] instances) =>

@@ -308,6 +308,13 @@ internal sealed class BlobTable(SqlDatabase database)
         return hasReleased || hasExpired;
     }
 
+    /// <summary>Returns the query by which the sweep finds its work.</summary>
+    public static SqlText Sweepable(DateTimeOffset now) =>
+        $"""
+            SELECT 1 FROM iridium_blob_hold WHERE held_since IS NULL
+            UNION ALL SELECT 1 FROM iridium_blob_hold WHERE held_since <= {HistoryRetention.Cutoff(now, Hold)}
+            """;
+
     /// <summary>Removes one page of a tenant's released holds, and their blobs unless those are still needed.</summary>
     /// <returns>Whether the page was full.</returns>
     public Task<bool> SweepReleasedAsync(long tenant) => SweepAsync($"held_since IS NULL AND tenant = {tenant}");

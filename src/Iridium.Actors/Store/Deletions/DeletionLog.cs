@@ -222,9 +222,15 @@ internal static class DeletionLog
     /// <returns>Whether there may be more.</returns>
     public static async Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset cutoff)
     {
-        SqlText old = $"number < {StoredTime.TicksOf(cutoff)} AND number < {Latest} ORDER BY number";
-        return await ExpirePageAsync(database, old).ConfigureAwait(false) is not null;
+        return await ExpirePageAsync(database, Before(cutoff)).ConfigureAwait(false) is not null;
     }
+
+    /// <summary>Returns the query by which the sweep finds its work.</summary>
+    public static SqlText Sweepable(DateTimeOffset cutoff) =>
+        $"SELECT 1 FROM iridium_deletion WHERE {Before(cutoff)} LIMIT 1";
+
+    private static SqlText Before(DateTimeOffset cutoff) =>
+        $"number < {StoredTime.TicksOf(cutoff)} AND number < {Latest} ORDER BY number";
 
     /// <summary>Removes a tenant's oldest rows beyond a number, once they exceed it by an eighth.</summary>
     /// <remarks>

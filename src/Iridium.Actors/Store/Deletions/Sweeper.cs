@@ -23,6 +23,14 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
 
     private readonly ConcurrentQueue<string> _changedTenants = [];
 
+    /// <param name="Query">It must find a row whenever the step has work, or an idle node never does that work.</param>
+    /// <param name="Run">Does a page of the work, and returns whether there may be more.</param>
+    private sealed record Step(SqlText Query, Func<Task<bool>> Run);
+
+    /// <summary>Returns a query for each kind of row that a sweep would change.</summary>
+    public IEnumerable<SqlText> Queries(DateTimeOffset now, DateTimeOffset storeNow) =>
+        StepsAt(now, storeNow).Select(step => step.Query);
+
     /// <summary>
     /// Does a bounded amount of housekeeping: purges deleted programs' data and expired results; deletes programs that
     /// ended <see cref="StoreOptions.EndedRetention"/> ago and have neither owner nor timers; applies the age limit to
@@ -34,32 +42,15 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
     /// The database's time, if the programs have another. It dates the holds on blobs, so after a jump of a test's
     /// clock a deploy would otherwise lose the image that it has just stored.
     /// </param>
-    public async Task<bool> SweepAsync(DateTimeOffset now, DateTimeOffset? storeNow = null)
+    /// <param name="hasRows">False if a poll has just found nothing with any of the <see cref="Queries"/>.</param>
+    public async Task<bool> SweepAsync(DateTimeOffset now, DateTimeOffset? storeNow = null, bool hasRows = true)
     {
-        // A program's idempotency keys are deleted with it, and a client's retry would then run in a new instance.
-        TimeSpan endedRetention =
-            options.EndedRetention > options.ResultRetention ? options.EndedRetention : options.ResultRetention;
-        TimeSpan nameRetention = endedRetention > DeletionLog.MinRetention ? endedRetention : DeletionLog.MinRetention;
         bool hasMore = false;
+        Step[] ofRows = hasRows ? StepsAt(now, storeNow ?? now) : [];
         Func<Task<bool>>[] steps =
         [
-            () => DeleteEndedAsync(HistoryRetention.Cutoff(now, endedRetention)),
-            () => new ImportTable(store.Database).SweepAsync(),
-            () => store.Pauses.SweepAsync(now),
-            () => store.Deletions.PurgeAnyPageAsync(),
-            () => DeletionLog.SweepAsync(store.Database, HistoryRetention.Cutoff(now, nameRetention)),
-            () => store.Results.SweepAsync(now),
-            () => store.Events.SweepAsync(now),
-            .. StoreTable
-                .All.Where(table => table.ExpiresAt is not null)
-                .Select(Func<Task<bool>> (table) => () => DeleteExpiredAsync(table, now)),
-            () => PruneByAgeAsync(now),
-            () => new VersionPruning(store.Database, now, options.HistoryRetention).SweepAsync(),
-            () => store.Jobs.SweepAsync(HistoryRetention.Cutoff(now, options.EndedRetention), PageSize),
-            () => store.Health.SweepAsync(now),
-            () => store.Failures.SweepAsync(now),
+            .. ofRows.Select(step => step.Run),
             () => store.Usage.SweepAsync(now),
-            () => store.Blobs.SweepAsync(storeNow ?? now),
             // Moving pages takes longer than deleting their rows, so it waits until the backlog is gone.
             async () => !hasMore && await store.Database.ReclaimSpaceAsync().ConfigureAwait(false),
         ];
@@ -82,6 +73,44 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
         return hasMore;
     }
 
+    private Step[] StepsAt(DateTimeOffset now, DateTimeOffset storeNow)
+    {
+        // A program's idempotency keys are deleted with it, and a client's retry would then run in a new instance.
+        TimeSpan endedRetention =
+            options.EndedRetention > options.ResultRetention ? options.EndedRetention : options.ResultRetention;
+        TimeSpan nameRetention = endedRetention > DeletionLog.MinRetention ? endedRetention : DeletionLog.MinRetention;
+        DateTimeOffset ended = HistoryRetention.Cutoff(now, endedRetention);
+        DateTimeOffset names = HistoryRetention.Cutoff(now, nameRetention);
+        DateTimeOffset jobs = HistoryRetention.Cutoff(now, options.EndedRetention);
+        DateTimeOffset history = HistoryRetention.Cutoff(now, options.HistoryRetention);
+        var versions = new VersionPruning(store.Database, now, options.HistoryRetention);
+        return
+        [
+            new(Ended(ended), () => DeleteEndedAsync(ended)),
+            new(ImportTable.Sweepable(), new ImportTable(store.Database).SweepAsync),
+            new(PauseTable.Sweepable(now), () => store.Pauses.SweepAsync(now)),
+            new(FirstUpTo("iridium_tombstone", "instance", long.MaxValue), store.Deletions.PurgeAnyPageAsync),
+            new(DeletionLog.Sweepable(names), () => DeletionLog.SweepAsync(store.Database, names)),
+            new(FirstUpTo("iridium_call", "expires_at", now), () => store.Results.SweepAsync(now)),
+            new(FirstUpTo("iridium_event", "expires_at", now), () => store.Events.SweepAsync(now)),
+            .. from table in StoreTable.All
+            where table.ExpiresAt is not null
+            select new Step(FirstUpTo(table.Name, table.ExpiresAt!, now), () => DeleteExpiredAsync(table, now)),
+            new(FirstUpTo("iridium_program", "oldest_at", history), () => PruneByAgeAsync(now)),
+            new(FirstUpTo("iridium_deployment", "check_at", now), versions.SweepAsync),
+            new(JobTable.Sweepable(jobs, PageSize), () => store.Jobs.SweepAsync(jobs, PageSize)),
+            new(store.Health.Sweepable(now), () => store.Health.SweepAsync(now)),
+            new(FailureTable.Sweepable(now), () => store.Failures.SweepAsync(now)),
+            new(BlobTable.Sweepable(storeNow), () => store.Blobs.SweepAsync(storeNow)),
+        ];
+    }
+
+    private static SqlText FirstUpTo(string table, string column, SqlValue last) =>
+        $"""
+            SELECT 1 FROM {SqlText.Raw(table)} WHERE {SqlText.Raw(column)} <= {last}
+            ORDER BY {SqlText.Raw(column)} LIMIT 1
+            """;
+
     private static async Task<bool> TakeTurnAsync(Func<Task<bool>> step)
     {
         for (int page = 0; page < MaxPagesPerTurn; page++)
@@ -100,7 +129,7 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
         SqlText isDue = $"{SqlText.Raw(table.ExpiresAt!)} <= {now}";
         // The condition is repeated, because a row can get a later time while the deletion waits for its lock.
         SqlText deletion = $"{Db.DeletePage(table.Name, isDue, PageSize)} AND {isDue}";
-        SqlText any = $"SELECT 1 FROM {SqlText.Raw(table.Name)} WHERE {isDue} LIMIT 1";
+        SqlText any = FirstUpTo(table.Name, table.ExpiresAt!, now);
         return store.Database.WriteIfAnyAsync("delete", any, async (transaction, _) =>
         {
             transaction.AllowReserve();
@@ -108,15 +137,17 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
         });
     }
 
-    private Task<bool> DeleteEndedAsync(DateTimeOffset cutoff)
-    {
-        SqlText ended = $"""
+    private static SqlText Ended(DateTimeOffset cutoff) =>
+        $"""
             SELECT instance FROM iridium_program p {Db.Index("iridium_program_ended")}
             WHERE ended_at <= {cutoff} AND owner IS NULL AND wake_at IS NULL AND {PauseTable.OfProgram} IS NULL
                 AND NOT {RunTable.HasFailedEvent}
             ORDER BY ended_at LIMIT {PageSize}
             """;
-        return store.Database.WriteIfAnyAsync("sweep", ended, async (transaction, page) =>
+
+    private Task<bool> DeleteEndedAsync(DateTimeOffset cutoff)
+    {
+        return store.Database.WriteIfAnyAsync("sweep", Ended(cutoff), async (transaction, page) =>
         {
             List<LockedProgram> programs = await Deletions.LockAsync(transaction, page);
             Deletions.Delete(transaction, programs.FindAll(program => HasExpired(program.Record.State)));

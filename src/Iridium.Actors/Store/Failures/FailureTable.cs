@@ -132,16 +132,8 @@ internal sealed class FailureTable(SqlDatabase database)
     public async Task<bool> SweepAsync(DateTimeOffset now)
     {
         DateTimeOffset expiry = now - Retention;
-        SqlText counts = $"SELECT tenant FROM iridium_failure_count";
-        IReadOnlyList<long> tenants = await database
-            .QueryAsync<long>(
-                $"""
-                SELECT * FROM ({counts} WHERE minutes = 1 AND ends_at < {now - MinuteRetention} LIMIT 1) minutes
-                UNION SELECT * FROM ({counts} WHERE minutes = {Hour:literal} AND ends_at < {expiry} LIMIT 1) hours
-                UNION SELECT * FROM (SELECT tenant FROM iridium_failure WHERE {HasExpired(expiry)} LIMIT 1) expired
-                """
-            )
-            .ConfigureAwait(false);
+
+        IReadOnlyList<long> tenants = await database.QueryAsync<long>(Sweepable(now)).ConfigureAwait(false);
         foreach (long tenant in tenants)
         {
             await database
@@ -155,6 +147,18 @@ internal sealed class FailureTable(SqlDatabase database)
                 .ConfigureAwait(false);
         }
         return tenants.Count > 0;
+    }
+
+    /// <summary>Returns the query by which the sweep finds its work.</summary>
+    public static SqlText Sweepable(DateTimeOffset now)
+    {
+        DateTimeOffset expiry = now - Retention;
+        SqlText counts = $"SELECT tenant FROM iridium_failure_count";
+        return $"""
+            SELECT * FROM ({counts} WHERE minutes = 1 AND ends_at < {now - MinuteRetention} LIMIT 1) minutes
+            UNION SELECT * FROM ({counts} WHERE minutes = {Hour:literal} AND ends_at < {expiry} LIMIT 1) hours
+            UNION SELECT * FROM (SELECT tenant FROM iridium_failure WHERE {HasExpired(expiry)} LIMIT 1) expired
+            """;
     }
 
     /// <summary>A group stays while it has an open failure, or its deployment would never recover.</summary>

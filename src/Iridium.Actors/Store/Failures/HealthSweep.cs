@@ -45,9 +45,6 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
                 CASE WHEN t.name <> {ProgramId.DefaultTenant} THEN {store.DefaultMaxStoredBytes} END)
             """;
 
-    public async Task<bool> HasWorkAsync(DateTimeOffset now) =>
-        await FindWorkAsync(now).ConfigureAwait(false) is not [];
-
     /// <returns>Whether another pass may find more.</returns>
     public async Task<bool> SweepAsync(DateTimeOffset now)
     {
@@ -87,16 +84,18 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
             """;
 
     private Task<IReadOnlyList<Work>> FindWorkAsync(DateTimeOffset now) =>
-        store.Database.QueryAsync<Work>(
-            $"""
+        store.Database.QueryAsync<Work>(Sweepable(now));
+
+    /// <summary>Returns the query by which the sweep finds its work.</summary>
+    public SqlText Sweepable(DateTimeOffset now) =>
+        $"""
             SELECT f.health AS kind, f.tenant, f.number FROM iridium_failure f {Db.Index("iridium_failure_last")}
             WHERE f.health IN ('opened', 'announced') AND (f.health = 'opened' OR {MayBeClosed})
                 AND {PauseTable.MoveOf($"f.tenant")} IS NULL
             UNION ALL SELECT 'ungrouped', id, NULL FROM ({FailureInbox.Tenants}) ungrouped
             UNION ALL SELECT 'full', t.id, NULL FROM iridium_tenant t
                 WHERE {IsNearlyFull(now)} AND {PauseTable.MoveOf($"t.id")} IS NULL
-            """
-        );
+            """;
 
     /// <returns>Whether anything has changed.</returns>
     private async ValueTask<bool> ApplyAsync(SqlTransaction transaction, Work work, DateTimeOffset now)

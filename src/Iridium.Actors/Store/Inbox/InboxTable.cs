@@ -216,27 +216,41 @@ internal sealed class InboxTable(SqlDatabase database)
         return WriteAsync(transaction => transaction.Add($"{change} WHERE {Db.Rows(Unchanged(notice))}"));
     }
 
-    /// <summary>Returns the ranges that have due rows, and in the same statement whether a schedule is due.</summary>
-    /// <param name="horizon">Until when an occurrence counts as due, on the programs' clock.</param>
+    /// <summary>Returns the ranges that have due rows, and in the same statement what else is due.</summary>
+    /// <param name="horizon">Until when a timer or an occurrence counts as due, on the programs' clock.</param>
     /// <param name="window">For how long a row may have been due; null for any time.</param>
     /// <param name="ahead">How far in the future a row may be due.</param>
     /// <param name="withHealth">Whether to include the rows for the application's handler.</param>
-    public async Task<(InboxRange[] Ranges, bool HasOccurrences)> PollAsync(
+    /// <param name="housekeeping">The <see cref="Sweeper.Queries"/>; null to leave them out.</param>
+    public async Task<(InboxRange[] Ranges, DueWork Work)> PollAsync(
         DateTimeOffset horizon,
         TimeSpan? window = null,
         TimeSpan ahead = default,
-        bool withHealth = false
+        bool withHealth = false,
+        IEnumerable<SqlText>? housekeeping = null
     )
     {
         SqlText query = $"""
-            SELECT t.name, due.deployment, due.state FROM (
+            SELECT t.name, due.deployment, due.state, 0 AS work FROM (
                 SELECT DISTINCT tenant, deployment, state FROM iridium_inbox n {Db.Index("iridium_inbox_due")}
                 WHERE {IsDue(window, ahead, withHealth)}) due
             JOIN iridium_tenant t ON t.id = due.tenant WHERE t.name IS NOT NULL
-            UNION ALL SELECT NULL, NULL, NULL WHERE {ScheduleTable.Earliest(horizon)} IS NOT NULL
+            {Or(DueWork.Programs, CatalogQueries.FirstDue(horizon))}
+            {Or(DueWork.StalledPrograms, $"SELECT 1 {CatalogQueries.Stalled}")}
+            {Or(DueWork.Occurrences, $"SELECT 1 WHERE {ScheduleTable.Earliest(horizon)} IS NOT NULL")}
+            {Or(DueWork.Jobs, $"SELECT 1 FROM iridium_job {JobTable.WhereRunning}")}
             """;
-        IReadOnlyList<InboxRange?> rows = await database.QueryAsync(query, ToRange).ConfigureAwait(false);
-        return ([.. rows.OfType<InboxRange>()], rows.Contains(null));
+        foreach (SqlText rows in housekeeping ?? [])
+            query = $"{query} {Or(DueWork.Housekeeping, rows)}";
+        IReadOnlyList<(InboxRange? Range, DueWork Work)> found = await database
+            .QueryAsync(query, row => (ToRange(row), (DueWork)row.Int("work")))
+            .ConfigureAwait(false);
+        InboxRange[] ranges = [.. found.Select(one => one.Range).OfType<InboxRange>()];
+        return (ranges, found.Aggregate(DueWork.None, (all, one) => all | one.Work));
+
+        // EXISTS would drop a query's order, and with it the reason to search its index.
+        static SqlText Or(DueWork work, SqlText rows) =>
+            $"UNION ALL SELECT NULL, NULL, NULL, {(long)work:literal} FROM (SELECT 1 FROM ({rows}) r LIMIT 1) one";
 
         static InboxRange? ToRange(SqlRow row) =>
             row.TextOrNull("name") is { } tenant

@@ -5,6 +5,9 @@ namespace Iridium.Actors.Store;
 /// <summary>Durable jobs and their progress. <see cref="Deletions"/> starts and advances those that delete.</summary>
 internal sealed class JobTable(SqlDatabase database)
 {
+    public static readonly SqlText WhereRunning =
+        $"{Db.Index("iridium_job_ended")} WHERE is_dropped = FALSE AND ended_at IS NULL";
+
     /// <summary>The ended jobs that are kept for each owner.</summary>
     public const int MaxEnded = 100;
 
@@ -37,10 +40,7 @@ internal sealed class JobTable(SqlDatabase database)
         database.QueryAsync($"{Select} WHERE {IsOwnedBy(owner)} AND {IsKept} ORDER BY id DESC", Read);
 
     public Task<IReadOnlyList<JobRecord>> ListRunningAsync() =>
-        database.QueryAsync(
-            $"{Select} {Db.Index("iridium_job_ended")} WHERE is_dropped = FALSE AND ended_at IS NULL ORDER BY id",
-            Read
-        );
+        database.QueryAsync($"{Select} {WhereRunning} ORDER BY id", Read);
 
     /// <summary>Adds a job, unless one with the same goal is running.</summary>
     /// <param name="goal">What distinguishes the job from others of its action and deployment.</param>
@@ -114,10 +114,7 @@ internal sealed class JobTable(SqlDatabase database)
     /// <returns>Whether there may be more.</returns>
     public Task<bool> SweepAsync(DateTimeOffset cutoff, int limit)
     {
-        SqlText ended = $"""
-            SELECT id FROM iridium_job WHERE is_dropped = TRUE
-            UNION ALL SELECT id FROM iridium_job WHERE is_dropped = FALSE AND ended_at <= {cutoff} LIMIT {limit}
-            """;
+        SqlText ended = Sweepable(cutoff, limit);
         return database.WriteIfAnyAsync("sweep", ended, async (transaction, page) =>
         {
             List<long> tenants = await transaction.QueryAsync<long>(
@@ -129,6 +126,13 @@ internal sealed class JobTable(SqlDatabase database)
             return page.Length == limit;
         });
     }
+
+    /// <summary>Returns the query by which the sweep finds its work.</summary>
+    public static SqlText Sweepable(DateTimeOffset cutoff, int limit) =>
+        $"""
+            SELECT id FROM iridium_job WHERE is_dropped = TRUE
+            UNION ALL SELECT id FROM iridium_job WHERE is_dropped = FALSE AND ended_at <= {cutoff} LIMIT {limit}
+            """;
 
     /// <summary>Fails the transaction unless the job's owner, which it has locked, may start another job.</summary>
     /// <exception cref="QuotaExceededException">The owner has <paramref name="maxRunning"/> jobs.</exception>

@@ -294,18 +294,18 @@ internal sealed class LeaseTable(SqlDatabase database)
 
         private readonly SqlQuery<NodeRecord> _nodes = transaction.Add(NodesQuery, ToNode);
 
-        private readonly SqlQuery<(long Revision, DateTimeOffset Now)> _store = transaction.Add(
-            $"SELECT revision, {Db.Now} AS now FROM iridium_store",
-            row => (row.Long("revision"), row.Time("now"))
-        );
-
-        private readonly SqlQuery<(long Revision, string Tenant)> _changes = known.ReadLog(transaction);
+        private readonly SqlQuery<(long Latest, DateTimeOffset Now, long? Revision, string? Tenant)> _store =
+            known.Read(transaction);
 
         public NodeReading Result
         {
             get
             {
-                (long revision, DateTimeOffset now) = _store.Rows[0];
+                (long revision, DateTimeOffset now, _, _) = _store.Rows[0];
+                var changes =
+                    from row in _store.Rows
+                    where row.Revision is not null
+                    select (row.Revision!.Value, row.Tenant!);
                 // A row from the future was written before the clock was set back, and is as old as one from the past.
                 List<NodeRecord> nodes = _nodes.Rows.ConvertAll(node =>
                     node with
@@ -313,7 +313,7 @@ internal sealed class LeaseTable(SqlDatabase database)
                         Age = (now - node.RenewedAt).Duration(),
                     }
                 );
-                return new NodeReading(nodes, now, known.With(revision, _changes.Rows));
+                return new NodeReading(nodes, now, known.With(revision, changes));
             }
         }
 

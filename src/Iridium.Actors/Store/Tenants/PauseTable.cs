@@ -209,17 +209,7 @@ internal sealed class PauseTable(SqlDatabase database)
     /// <returns>Whether there may be more.</returns>
     public async Task<bool> SweepAsync(DateTimeOffset now)
     {
-        SqlText isUnparked = $"p.is_parked = FALSE AND p.wake_at <= {now}";
-        SqlText unfinished = $"""
-            SELECT s.id, s.tenant, s.deployment, s.reason FROM iridium_pause s WHERE CASE s.reason
-                WHEN 'operator' THEN (SELECT 1 {Waking($"s.tenant", $"s.deployment")} AND {isUnparked} LIMIT 1) = 1
-                WHEN 'disabling' THEN {MoveOf($"s.tenant")} IS NULL
-                WHEN 'import' THEN (SELECT 1 {ProgramsOf($"s.tenant", $"s.id")} LIMIT 1) IS NULL AND
-                    (SELECT 1 FROM iridium_deployment d WHERE d.tenant = s.tenant AND d.imported_by = s.id LIMIT 1)
-                        IS NULL END
-            LIMIT 1
-            """;
-        if (await database.FindAsync<StoredPause>(unfinished).ConfigureAwait(false) is not { } pause)
+        if (await database.FindAsync<StoredPause>(Sweepable(now)).ConfigureAwait(false) is not { } pause)
             return false;
         if (pause.Reason == "operator")
             return await database.WriteAsync("sweep", ParkAsync).ConfigureAwait(false) > 0;
@@ -236,12 +226,26 @@ internal sealed class PauseTable(SqlDatabase database)
             // The end of a pause takes the same lock, so no program stays parked without one.
             TenantTable.Lock(transaction, pause.Tenant);
             SqlText page = $"""
-                {Waking($"{pause.Tenant}", $"{pause.Deployment}")} AND {isUnparked}
+                {Waking($"{pause.Tenant}", $"{pause.Deployment}")} AND {IsUnparked(now)}
                     AND EXISTS (SELECT 1 FROM iridium_pause WHERE id = {pause.Id}) LIMIT {ParkPage} {Db.SkipLocked}
                 """;
             return transaction.ExecuteAsync($"UPDATE iridium_program SET is_parked = TRUE WHERE {Db.Rows(page)}");
         }
     }
+
+    /// <summary>Returns the query by which the sweep finds its work.</summary>
+    public static SqlText Sweepable(DateTimeOffset now) =>
+        $"""
+            SELECT s.id, s.tenant, s.deployment, s.reason FROM iridium_pause s WHERE CASE s.reason
+                WHEN 'operator' THEN (SELECT 1 {Waking($"s.tenant", $"s.deployment")} AND {IsUnparked(now)} LIMIT 1) = 1
+                WHEN 'disabling' THEN {MoveOf($"s.tenant")} IS NULL
+                WHEN 'import' THEN (SELECT 1 {ProgramsOf($"s.tenant", $"s.id")} LIMIT 1) IS NULL AND
+                    (SELECT 1 FROM iridium_deployment d WHERE d.tenant = s.tenant AND d.imported_by = s.id LIMIT 1)
+                        IS NULL END
+            LIMIT 1
+            """;
+
+    private static SqlText IsUnparked(DateTimeOffset now) => $"p.is_parked = FALSE AND p.wake_at <= {now}";
 
     /// <summary>Selects the programs <c>p</c> that have timers, of a deployment or with null of a tenant.</summary>
     private static SqlText Waking(SqlText tenant, SqlText deployment) =>

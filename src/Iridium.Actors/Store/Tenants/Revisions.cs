@@ -48,14 +48,19 @@ internal sealed record Revisions(long Latest, long Since, ImmutableDictionary<st
     /// <summary>Returns a number that differs from an earlier one if the tenant has changed in between.</summary>
     public long Of(string tenant) => Changes.GetValueOrDefault(tenant, Since);
 
-    /// <summary>Reads the changes that follow these, in their order.</summary>
-    public SqlQuery<(long Revision, string Tenant)> ReadLog(SqlTransaction transaction) =>
+    /// <summary>Reads the store's revision and time, with each change that follows these.</summary>
+    public SqlQuery<(long Latest, DateTimeOffset Now, long? Revision, string? Tenant)> Read(
+        SqlTransaction transaction
+    ) =>
         transaction.Add(
-            $"SELECT revision, tenant FROM iridium_revision WHERE revision > {Latest} ORDER BY revision",
-            row => (row.Long("revision"), row.Text("tenant"))
+            $"""
+            SELECT s.revision AS latest, {Db.Now} AS now, r.revision, r.tenant
+            FROM iridium_store s LEFT JOIN iridium_revision r ON r.revision > {Latest} ORDER BY r.revision
+            """,
+            row => (row.Long("latest"), row.Time("now"), row.LongOrNull("revision"), row.TextOrNull("tenant"))
         );
 
-    /// <param name="latest">The store's revision, which was read before the log.</param>
+    /// <param name="latest">The store's revision.</param>
     public Revisions With(long latest, IEnumerable<(long Revision, string Tenant)> log)
     {
         if (latest == Latest)

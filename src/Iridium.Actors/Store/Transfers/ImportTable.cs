@@ -52,6 +52,9 @@ internal sealed class ImportTable(SqlDatabase database)
         );
     }
 
+    /// <summary>Returns the query by which the sweep finds its work.</summary>
+    public static SqlText Sweepable() => $"SELECT id FROM iridium_pause WHERE {HasExpired} LIMIT 1";
+
     /// <summary>An import holds its blobs until its rows refer to them.</summary>
     public static BlobOwner OwnerOf(string tenant, long id) => new(tenant, $"{id}", BlobOwnerKind.Import);
 
@@ -98,9 +101,7 @@ internal sealed class ImportTable(SqlDatabase database)
     /// <returns>Whether more work may be waiting.</returns>
     public async Task<bool> SweepAsync()
     {
-        IReadOnlyList<long> expired = await database
-            .QueryAsync<long>($"SELECT id FROM iridium_pause WHERE {HasExpired} LIMIT 1")
-            .ConfigureAwait(false);
+        IReadOnlyList<long> expired = await database.QueryAsync<long>(Sweepable()).ConfigureAwait(false);
         foreach (long id in expired)
             await RemovePageAsync(id, HasExpired).ConfigureAwait(false);
         return expired.Count > 0;

@@ -53,7 +53,9 @@ public sealed class StalledRetryTests : ISchedulerHost
 
     void ISchedulerHost.Release(NodeRecord node) { }
 
-    void ISchedulerHost.PollInbox() { }
+    void ISchedulerHost.Poll(bool withHousekeeping) { }
+
+    void ISchedulerHost.ReadJobs() { }
 
     void ISchedulerHost.PublishOccurrences() { }
 
@@ -61,7 +63,7 @@ public sealed class StalledRetryTests : ISchedulerHost
 
     void ISchedulerHost.DemandLease() { }
 
-    void ISchedulerHost.Sweep() { }
+    void ISchedulerHost.Sweep(bool hasRows) { }
 
     private static Peer NodeOf(long id) =>
         new(new NodeProfile(id, $"n{id}", []) { AcceptsNamedPrograms = true }, Address.AllSystems, ActorRefs.Nobody);
