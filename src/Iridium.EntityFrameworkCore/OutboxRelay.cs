@@ -13,7 +13,7 @@ namespace Iridium.EntityFrameworkCore;
 
 /// <summary>Publishes each tenant's rows in the order of their numbers, and then deletes them.</summary>
 /// <remarks>
-/// Relays need no lock. Each publishes a row only when the one before it is acknowledged, and Iridium ignores an id
+/// Relays need no lock. Each publishes a row only with or after the one before it, and Iridium ignores an id
 /// that it knows. So two replicas, or a relay and its successor after a crash, can neither repeat nor reorder events.
 /// There is no cursor, which would skip a transaction that has a low number and commits late.
 /// </remarks>
@@ -139,17 +139,15 @@ internal sealed partial class OutboxRelay(
         IQueryable<OutboxEvent> rows = db.Rows<OutboxEvent>().Where(row => row.Tenant == tenant);
         IQueryable<OutboxEvent> next = rows.Where(row => !held.Contains(row.Subject)).OrderBy(row => row.Number);
         List<OutboxEvent> page = await next.Take(PageRows).ToListAsync(_stopping.Token);
-        (List<long> numbers, List<string> ids) = ([], []);
+        List<OutboxEvent> done = [];
         long began = Stopwatch.GetTimestamp();
         try
         {
-            foreach (OutboxEvent row in page.Where(row => !held.Contains(row.Subject)))
+            await PublishTogetherAsync(page, tenant, done);
+            foreach (OutboxEvent row in page.Skip(done.Count).Where(row => !held.Contains(row.Subject)))
             {
                 if (await TryPublishAsync(row, tenant, held))
-                {
-                    numbers.Add(row.Number);
-                    ids.Add(row.EventId);
-                }
+                    done.Add(row);
                 if (Stopwatch.GetElapsedTime(began) > Slice)
                     return TimeSpan.Zero;
             }
@@ -161,9 +159,39 @@ internal sealed partial class OutboxRelay(
         }
         finally
         {
+            List<long> numbers = done.ConvertAll(row => row.Number);
+            List<string> ids = done.ConvertAll(row => row.EventId);
             // Another replica may have deleted these rows, and some databases then give their numbers to new ones.
             if (numbers.Count > 0)
                 await DeleteAsync(db, rows.Where(row => numbers.Contains(row.Number) && ids.Contains(row.EventId)));
+        }
+    }
+
+    private static IridiumEvent Read(OutboxEvent row) =>
+        JsonSerializer.Deserialize<EventBody>(row.CloudEvent, ClientJson.Options)!.ToEvent();
+
+    /// <summary>Publishes the first rows of a page at once, if the client can, up to one that fails.</summary>
+    /// <param name="done">Gets the rows that were published.</param>
+    private async Task PublishTogetherAsync(List<OutboxEvent> page, string tenant, List<OutboxEvent> done)
+    {
+        if (
+            page.Count < 2
+            || services.GetRequiredService<IIridiumClient>().ForTenant(tenant) is not IEventBatchPublisher client
+        )
+            return;
+        List<EventReceipt> receipts = [];
+        try
+        {
+            IridiumEvent[] events = [.. page.TakeWhile(row => row.Tenant == tenant).Select(Read)];
+            await client.PublishAllAsync(events, receipts, _stopping.Token);
+        }
+        catch (Exception failure) when (failure is not (StoreUnavailableException or OperationCanceledException))
+        {
+            // The row is tried again alone, which finds out whether the fault is its own.
+        }
+        finally
+        {
+            done.AddRange(page.Take(receipts.Count));
         }
     }
 
@@ -174,14 +202,14 @@ internal sealed partial class OutboxRelay(
         try
         {
             // If the database ignores case, the pass also finds the rows of another tenant.
-            await iridium.ForTenant(row.Tenant).PublishAsync(Read(), _stopping.Token);
+            await iridium.ForTenant(row.Tenant).PublishAsync(Read(row), _stopping.Token);
             return true;
         }
         catch (IdempotencyKeyConflictException conflict)
         {
             // No attempt can succeed, and the event is not the one that has this id. So it needs another, which is the
             // same in every replica.
-            IridiumEvent other = Read();
+            IridiumEvent other = Read(row);
             byte[] hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{other.Id}\n{other.Type}\n{other.Subject}"));
             string id = Convert.ToHexStringLower(hash, 0, 16);
             await iridium.ForTenant(row.Tenant).PublishAsync(other with { Id = id }, _stopping.Token);
@@ -195,8 +223,6 @@ internal sealed partial class OutboxRelay(
             held.Add(row.Subject);
             return false;
         }
-
-        IridiumEvent Read() => JsonSerializer.Deserialize<EventBody>(row.CloudEvent, ClientJson.Options)!.ToEvent();
 
         static bool AffectsAllEvents(Exception failure) =>
             failure is IridiumException or UnauthorizedAccessException or OperationCanceledException;

@@ -35,6 +35,9 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
     /// <summary>A named program is durable. An unnamed script or a prompt has no row and no journal.</summary>
     public bool IsNamed => Id.Node is null;
 
+    /// <summary>Whether it is the instance of a plain handler, which exists for one event.</summary>
+    public bool IsOfOneEvent { get; } = EventNames.IsOwnName(Record.Id.Name);
+
     /// <summary>Null for an unnamed script, which stays in memory while its tenant is suspended.</summary>
     public PauseGate? Gate { get; } = Record.Id.Node is null ? new PauseGate(Tenant, Template.Deployment) : null;
 

@@ -545,7 +545,15 @@ internal sealed class ActivationMachine
             return;
         _recorder.Meter(result.State);
         _probation.Check(_planner.IsHeldBack);
-        _commits.Add(result, isLast: step.Commit >= CommitRule.Passivation);
+        bool isFinished = _phase == Phase.Running && result.Commit is not null && _passivator.IsFinished;
+        // The commit of its end is also its last. Its sender is dismissed only after the reply that this commit holds
+        // back, or it would repeat the event.
+        if (isFinished)
+        {
+            _phase = Phase.Passivating;
+            _activation.IsEnding = true;
+        }
+        _commits.Add(result, isLast: isFinished || step.Commit >= CommitRule.Passivation);
         if (_gate.IsOpen)
             ReleaseEffects();
         _memory.NoteStep(hadRoom: step.Room > 0, _gate.NeedsCommit);
@@ -567,7 +575,7 @@ internal sealed class ActivationMachine
         if (!_activation.IsNamed)
             Retire();
         // The name of a service that never started is free for the next call.
-        else if (_steps.Program!.End is { HasFailedToInitialize: true })
+        else if (_steps.Program!.End is { HasFailedToInitialize: true } || _passivator.IsFinished)
             OnPassivate(Passivation.Ordinary);
     }
 

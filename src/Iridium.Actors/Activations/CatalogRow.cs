@@ -416,7 +416,7 @@ internal sealed class CatalogRow(
     }
 
     /// <summary>A worker must not be able to exempt other programs from their tenant's limit.</summary>
-    private bool IsDormant(ProgramState program) => program.IsDormant && EventNames.IsOwnName(activation.Id.Name);
+    private bool IsDormant(ProgramState program) => program.IsDormant && activation.IsOfOneEvent;
 
     private bool MayLog(string text) => activation.Tenant.Log.Admits(logger, activation.Id.Tenant, text);
 

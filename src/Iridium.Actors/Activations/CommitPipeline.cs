@@ -21,6 +21,8 @@ internal sealed class CommitPipeline(
 {
     private readonly ChangeTracker _changes = new(activation.Record.Instance);
     private readonly Func<ProgramEffect, bool> _needsOwnership = callers.NeedsOwnership;
+    private readonly InstancePacker? _packer =
+        activation.IsNew && activation.IsOfOneEvent ? new(activation.Record) : null;
     private Action<ProgramEffect>? _perform;
     private bool _defersCalls;
 
@@ -71,10 +73,16 @@ internal sealed class CommitPipeline(
         if (_changes.OfCommit is { } change)
             host.Announce(change);
         memory.NoteCommitted();
-        if (commit.CallWatches.Any(watch => watch.IsDue) || commit.AcceptedEvents.Any(one => one.Replaces is not null))
+        if (
+            commit.Report.HasWokenNotices
+            || commit.CallWatches.Any(watch => watch.IsDue)
+            || commit.AcceptedEvents.Any(one => one.Replaces is not null)
+        )
             host.DeliverNotices();
         if (commit.WakesEvents)
-            host.DeliverEvents(makesRoom: commit.State is { TakesRoom: false });
+            host.DeliverEvents(commit.MakesRoom);
+        if (commit.Report.IsRoomAwaited)
+            host.OfferRoom();
     }
 
     /// <summary>Drops the held effects, whether or not their commit still succeeds.</summary>
@@ -91,6 +99,7 @@ internal sealed class CommitPipeline(
         // A worker cannot understate what the node itself must load. An activation reserves twice this size.
         row.MemoryBytes = Math.Max(steps.Program!.LiveBytes, steps.Check!.RecoveryBytes / 2);
         ProgramCommit prepared = row.Prepare(commit, steps.Program, isPassivated, host.Now, host.Milliseconds);
+        prepared = _packer?.Add(prepared) ?? prepared;
         Invariant.Require(
             row.IsClaimed == (prepared.Kind == CommitKind.Append),
             "An activation's first commit takes the program's row, and every later one requires its epoch."
@@ -113,8 +122,7 @@ internal sealed class CommitPipeline(
         if (actsOutside && _defersCalls)
             return;
         output.Add(effect);
-        if (effect is ProgramEffect.Exited { IsFinal: true } && activation.IsNamed)
-            host.DeliverNotices();
+        _packer?.Note(effect);
         host.Perform(effect);
     }
 }

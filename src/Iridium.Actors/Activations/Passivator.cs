@@ -40,6 +40,16 @@ internal sealed class Passivator(
     /// <summary>Whether the program has been evicted, and has finished its work.</summary>
     public bool IsReadyForEviction => _eviction != Eviction.None && !work.NeedsWorker;
 
+    /// <summary>
+    /// Whether the instance has ended with the one event for which it was created. No further request is expected, so
+    /// it need not wait to be idle.
+    /// </summary>
+    public bool IsFinished =>
+        activation is { IsOfOneEvent: true, IsNew: true }
+        && steps.Program is { End.HasFailedToInitialize: false, NextWakeUp: null, NeedsCommit: false }
+        && !work.HasWork
+        && !output.Subscriptions.HasSubscribers(host.Milliseconds);
+
     public void Start() => host.StartTimer(ActivationTimer.CheckIdle, options.Node.PassivateAfter);
 
     /// <summary>Restarts the idle time, unless the request only observes the program.</summary>

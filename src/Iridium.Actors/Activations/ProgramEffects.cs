@@ -149,11 +149,11 @@ internal sealed class ProgramEffects(
 
     public void DeliverNotices() => outlets.Inbox.NudgeNotices(activation.Id.Tenant);
 
+    public void OfferRoom() => outlets.Inbox.OfferRoom(activation.Id.Tenant);
+
     public void DeliverEvents(bool makesRoom)
     {
-        if (makesRoom)
-            outlets.Inbox.OfferRoom(activation.Id.Tenant);
-        if (!makesRoom || (activation.Template.Handlers.Length > 0 && !EventNames.IsOwnName(activation.Id.Name)))
+        if (!makesRoom || (activation.Template.Handlers.Length > 0 && !activation.IsOfOneEvent))
             outlets.Inbox.NudgeEvents(activation.Id);
     }
 

@@ -304,6 +304,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     void ICommitHost.DeliverEvents(bool makesRoom) => _parts.Effects.DeliverEvents(makesRoom);
 
+    void ICommitHost.OfferRoom() => _parts.Effects.OfferRoom();
+
     void ICommitHost.Announce(ProgramChange change) => _parts.Effects.Changes.Announce(change);
 
     void IIntakeHost.AskAgain(long message) => Calls?.AskAgain(message);

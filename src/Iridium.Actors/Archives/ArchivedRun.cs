@@ -26,6 +26,8 @@ internal sealed partial class ArchivedRun
             StartedAt = ArchiveFormat.TimeOf(run.StartedAt),
             OutputStart = run.OutputStart,
             Cause = run.Cause.ToByteString(),
+            PackedInstance = portable.Packed?.ToByteString() ?? ByteString.Empty,
+            PackedVersion = (int)(portable.PackedVersion ?? 0),
             Outcome = ColumnCodec.Encode(run.Outcome).ToByteString(),
             Traceback = ColumnCodec.Encode(run.Traceback).ToByteString(),
         };
@@ -45,6 +47,11 @@ internal sealed partial class ArchivedRun
         ArchiveRules.Require(
             Retry is >= 0 and < int.MaxValue && OutputStart >= 0 && OutputEnd >= 0,
             "a run has a count out of range"
+        );
+        bool mayBePacked = Status == nameof(RunStatus.Succeeded) && HasEndedAt && EventNames.IsOwnName(Program);
+        ArchiveRules.Require(
+            PackedInstance.Length <= (mayBePacked ? Store.PackedInstance.MaxBytes : 0),
+            "a run has an invalid instance"
         );
         ArchiveRules.RequireTime(StartedAt);
         ArchiveRules.RequireTime(EndedAt);
@@ -70,5 +77,9 @@ internal sealed partial class ArchivedRun
                 Outcome = ColumnCodec.DecodeText(Outcome.ToByteArray()),
                 Traceback = ColumnCodec.DecodeText(Traceback.ToByteArray()),
             }
-        );
+        )
+        {
+            Packed = PackedInstance.IsEmpty ? null : Store.PackedInstance.Parser.ParseFrom(PackedInstance),
+            PackedVersion = PackedInstance.IsEmpty ? null : PackedVersion,
+        };
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Store;
 using Iridium.Actors.Tenants;
@@ -18,7 +19,7 @@ internal sealed class EventPublisher(
 {
     /// <summary>A transaction takes no further event beyond these sizes, because it delays others on SQLite.</summary>
     private const int MaxBatchBytes = 4 << 20,
-        MaxBatchEvents = 256;
+        MaxBatchEvents = EventAppender.MaxBatchRoutes;
 
     /// <summary>About what writing the run and the inbox's row for one handler takes.</summary>
     private static readonly TimeSpan RouteTime = TimeSpan.FromMilliseconds(0.2);
@@ -37,31 +38,46 @@ internal sealed class EventPublisher(
     /// <exception cref="ProgramSuspendedException">The tenant has been moved.</exception>
     /// <exception cref="QuotaExceededException">The tenant would store more than it may.</exception>
     /// <exception cref="IdempotencyKeyConflictException">Its id is that of another event.</exception>
-    public async Task<Publication> PublishAsync(
+    public Task<Publication> PublishAsync(
         string tenant,
         StoredEvent published,
         CancellationToken cancellationToken = default
+    ) => PublishAllAsync(tenant, [published], cancellationToken).FirstAsync(CancellationToken.None).AsTask();
+
+    /// <summary>Publishes events in their order, in few transactions. None is stored after a rejected one.</summary>
+    /// <inheritdoc cref="PublishAsync" path="/exception"/>
+    public async IAsyncEnumerable<Publication> PublishAllAsync(
+        string tenant,
+        IEnumerable<StoredEvent> events,
+        [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var pending = new Pending { Event = published, Bytes = EventLog.RowBytes + published.CalculateSize() };
+        Pending[] all =
+        [
+            .. events.Select(one => new Pending { Event = one, Bytes = EventLog.RowBytes + one.CalculateSize() }),
+        ];
+        for (int index = 1; index < all.Length; index++)
+            all[index - 1].Next = all[index];
         bool isFirst;
         lock (_queues)
         {
             isFirst = _queues.TryAdd(tenant, []);
-            _queues[tenant].Add(pending);
+            _queues[tenant].AddRange(all);
         }
         if (isFirst)
             _ = Task.Run(() => DrainAsync(tenant), CancellationToken.None);
         try
         {
-            Publication publication = await pending.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
-            return publication.Rejection is { } rejection ? throw rejection : publication;
+            foreach (Pending pending in all)
+                yield return await pending.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
         finally
         {
-            // While the store is slow, clients that give up and try again would otherwise fill the node's memory.
-            pending.Event = null;
+            // While the store is slow, clients that give up and try again would otherwise fill the node's memory. The
+            // lock keeps a batch from taking a later event without an earlier one.
+            lock (_queues)
+                Array.ForEach(all, pending => pending.Event = null);
         }
     }
 
@@ -81,7 +97,7 @@ internal sealed class EventPublisher(
             }
             catch (Exception failure)
             {
-                batch.ForEach(one => one.Pending.TrySetException(failure));
+                batch.ForEach(one => one.Pending.Fail(failure));
             }
         }
     }
@@ -127,7 +143,11 @@ internal sealed class EventPublisher(
         ProgramStore store = await session.GetAsync().ConfigureAwait(false);
         Tenant owner = await tenants.GetAsync(tenant).ConfigureAwait(false);
         long? maxStoredBytes = owner.Limits.MaxStoredBytes;
-        foreach ((Pending pending, StoredEvent published) in batch.Where(one => !one.Pending.IsAdmitted))
+        foreach (
+            (Pending pending, StoredEvent published) in batch.Where(one =>
+                one.Pending is { IsAdmitted: false, Task.IsCompleted: false }
+            )
+        )
         {
             // A handler that publishes must be able to finish, or the backlog of a full tenant could not drain.
             long? reserve = IsOfProgram(published) && maxStoredBytes < long.MaxValue / 2 ? maxStoredBytes / 4 : 0;
@@ -140,12 +160,13 @@ internal sealed class EventPublisher(
             }
             catch (QuotaExceededException full)
             {
-                pending.SetException(full);
+                pending.Fail(full);
             }
         }
         batch.RemoveAll(one => !one.Pending.IsAdmitted);
         if (batch.Count == 0)
             return;
+        long latestDeletion = store.Database.LatestDeletion.Value ?? 0;
         List<Publication> written = await store
             .Events.AppendAsync(tenant, batch.ConvertAll(one => one.Event), clock.Now)
             .ConfigureAwait(false);
@@ -157,9 +178,11 @@ internal sealed class EventPublisher(
             // A client does not wait for fuel, so its debt could otherwise stop the tenant's programs for hours.
             if (IsOfProgram(published) || !(owner.FuelRate?.Delay > MaxDebtOfClients))
                 owner.Pay(publication.Routes.Length * RouteTime);
-            foreach (string target in publication.Routes.Select(route => route.Target).Distinct())
-                delivery.NudgeEvents(new ProgramId(tenant, target));
-            pending.SetResult(publication);
+            delivery.Deliver(tenant, publication, latestDeletion);
+            if (publication.Rejection is { } rejection)
+                pending.Fail(rejection);
+            else
+                pending.SetResult(publication);
         }
     }
 
@@ -171,5 +194,16 @@ internal sealed class EventPublisher(
         public long Bytes { get; init; }
 
         public bool IsAdmitted { get; set; }
+
+        /// <summary>The event that must not be stored without this one.</summary>
+        public Pending? Next { get; set; }
+
+        public void Fail(Exception failure)
+        {
+            if (!TrySetException(failure))
+                return;
+            for (Pending? later = Next; later is not null; later = later.Next)
+                later.TrySetCanceled();
+        }
     }
 }

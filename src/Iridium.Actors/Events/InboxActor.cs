@@ -36,6 +36,7 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
         {
             _machine.Nudge(queue);
         });
+        Receive<InboxPage>(_machine.OnPublished);
         Receive<Scan>(scan => _scanner.Start(scan.Request, scan.Done));
         Receive<PageRead>(read => _machine.OnRead(read.Queue, read.Page));
         Receive<Answered>(answered => _machine.OnAnswer(answered.Queue, answered.Response));

@@ -26,6 +26,18 @@ internal sealed class InboxDelivery(StoreSession session, ClusterMembership memb
     /// <summary>Delivers an instance's events until none is left, or one is turned away.</summary>
     public void NudgeEvents(ProgramId target) => Actor.Tell(new InboxQueue(target), ActorRefs.NoSender);
 
+    /// <summary>Delivers an event that has just been committed.</summary>
+    /// <param name="latestDeletion">See <see cref="InboxPage.LatestDeletion"/>.</param>
+    public void Deliver(string tenant, Publication publication, long latestDeletion)
+    {
+        InboxPage[] pages = [.. publication.Pages];
+        foreach (InboxPage page in pages)
+            Actor.Tell(page with { LatestDeletion = latestDeletion }, ActorRefs.NoSender);
+        IEnumerable<string> targets = publication.Routes.Select(route => route.Target);
+        foreach (string target in targets.Except(pages.Select(page => page.Rows[0].Target.Name)))
+            NudgeEvents(new ProgramId(tenant, target));
+    }
+
     /// <summary>Delivers the notices of a tenant that have just become due.</summary>
     public void NudgeNotices(string tenant) =>
         Start(new InboxScan(new InboxRange(tenant, Deployment: null), CommitTime));

@@ -115,6 +115,24 @@ internal sealed class InboxMachine(IInboxHost host)
         return true;
     }
 
+    /// <summary>Delivers a queue that has just been written. It needs no read, unless it must wait.</summary>
+    public void OnPublished(InboxPage page)
+    {
+        var queue = new InboxQueue(page.Rows[0].Target);
+        Group group = GroupOf(queue);
+        Routing? routing = _routed.GetValueOrDefault((queue.Target.Tenant, queue.Target.Deployment));
+        bool isNext = group is { IsOpen: true, Waiting.Count: 0 } && HasRoom(_groups[queue.Target.Tenant]);
+        if (!isNext || _deliveries.ContainsKey(queue) || routing != Routing.Of(page.Subscriber!, host.Generation))
+        {
+            Nudge(queue);
+            return;
+        }
+        _deliveries[queue] = new Delivery(queue, group) { Routing = routing };
+        group.Members++;
+        group.InFlight++;
+        OnRead(queue, page);
+    }
+
     public void OnRead(InboxQueue queue, InboxPage page)
     {
         Delivery delivery = _deliveries[queue];
@@ -199,6 +217,9 @@ internal sealed class InboxMachine(IInboxHost host)
         Finish(_deliveries[queue]);
     }
 
+    private static bool HasRoom(List<Group> groups) =>
+        groups.Sum(group => group.Deployment is null ? 0 : group.InFlight) < MaxOfTenant;
+
     private Group GroupOf(InboxQueue queue)
     {
         string? deployment = queue.Notice is null ? queue.Target.Deployment : null;
@@ -214,7 +235,7 @@ internal sealed class InboxMachine(IInboxHost host)
     {
         while (_groups.GetValueOrDefault(tenant) is { } groups)
         {
-            bool hasRoom = groups.Sum(group => group.Deployment is null ? 0 : group.InFlight) < MaxOfTenant;
+            bool hasRoom = HasRoom(groups);
             if (groups.Find(group => group.CanStart && (hasRoom || group.Deployment is null)) is not { } next)
                 return;
             groups.Remove(next);
@@ -376,7 +397,9 @@ internal sealed class InboxMachine(IInboxHost host)
         /// <summary>The delivery that has the deployment's rows routed again, while the others wait.</summary>
         public Delivery? Rerouting { get; set; }
 
-        public bool CanStart => Waiting.Count > 0 && InFlight < MaxOfGroup && Rerouting is null;
+        public bool IsOpen => InFlight < MaxOfGroup && Rerouting is null;
+
+        public bool CanStart => Waiting.Count > 0 && IsOpen;
     }
 
     private sealed class Delivery(InboxQueue queue, Group group)

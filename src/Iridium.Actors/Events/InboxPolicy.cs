@@ -92,6 +92,7 @@ internal static class InboxPolicy
         var mark = new EventMark(row.Position, row.IsSerial)
         {
             PublishedAt = row.PublishedAt,
+            IsFirstAttempt = row.IsFirstAttempt,
             Version = row.PinnedVersion ?? version.Version,
             Handlers = row.PinnedVersion is null ? version.Hash : 0,
         };

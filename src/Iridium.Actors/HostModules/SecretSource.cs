@@ -1,5 +1,6 @@
 using Iridium.Actors.Node;
 using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.HostModules;
@@ -19,7 +20,7 @@ internal sealed class OpenSecret(StoredSecret stored, string value)
 }
 
 /// <summary>Reads and decrypts the secrets that one call of a program needs.</summary>
-/// <remarks>Nothing is cached, so a secret that has been replaced or deleted is never sent again.</remarks>
+/// <remarks>No value is cached, so a secret that has been replaced or deleted is never sent again.</remarks>
 internal sealed class SecretSource(NodeServices node, HostCallContext call, CancellationToken cancellationToken)
 {
     /// <exception cref="HostException">The tenant cannot use such a secret. The message is for its program.</exception>
@@ -39,7 +40,7 @@ internal sealed class SecretSource(NodeServices node, HostCallContext call, Canc
             );
         if (!node.Session.IsConfigured)
             throw new HostException($"the secret '{name}' cannot be read, because this node has no store");
-        StoredSecret stored = await ReadAsync(secrets => secrets.FindAsync(call.Tenant, name)).ConfigureAwait(false)
+        StoredSecret stored = await ReadAsync(store => FindConfirmedAsync(store, name)).ConfigureAwait(false)
             ?? throw new HostException(
                 $"there is no secret '{name}'; store it with `iridium secrets set {name} --host HOST --header HEADER`"
             );
@@ -50,14 +51,42 @@ internal sealed class SecretSource(NodeServices node, HostCallContext call, Canc
     /// <exception cref="HostException">One cannot be decrypted, so a response cannot be searched for it.</exception>
     public async Task<OpenSecret[]> OpenAllAsync(Uri url)
     {
-        if (!node.Session.IsConfigured)
+        string host = HostPattern.NameOf(url);
+        if (!node.Session.IsConfigured || !await MayHaveSecretsAsync(host).ConfigureAwait(false))
             return [];
-        IReadOnlyList<StoredSecret> stored = await ReadAsync(secrets =>
-                secrets.ListOfHostAsync(call.Tenant, HostPattern.NameOf(url))
-            )
+        IReadOnlyList<StoredSecret> stored = await ReadAsync(store => store.Secrets.ListOfHostAsync(call.Tenant, host))
             .ConfigureAwait(false);
         var keys = new SecretKeys(node.Options.Secrets);
         return call.Charge(() => stored.Select(secret => Decrypt(secret, keys)).ToArray());
+    }
+
+    /// <summary>Reads a secret, once all nodes search its host's responses; see <see cref="SecretHosts"/>.</summary>
+    private async Task<StoredSecret?> FindConfirmedAsync(ProgramStore store, string name)
+    {
+        SecretHosts hosts = node.Tenants[call.Tenant].SecretHosts;
+        // It is read again after the wait, during which it may have been deleted.
+        while (await store.Secrets.FindAsync(call.Tenant, name).ConfigureAwait(false) is { } secret)
+        {
+            if (hosts.IsConfirmed(secret))
+                return secret;
+            await new RevisionConfirmation(node, store).WaitAsync(call.Tenant, cancellationToken).ConfigureAwait(false);
+            hosts.Confirm(secret);
+        }
+        return null;
+    }
+
+    private async ValueTask<bool> MayHaveSecretsAsync(string host)
+    {
+        // Nobody waits for the confirmation of a node without a lease.
+        if (!node.Session.HasLease)
+            return true;
+        SecretHosts hosts = node.Tenants[call.Tenant].SecretHosts;
+        long revision = node.Session.Revisions.Of(call.Tenant);
+        if (hosts.Contains(host, revision) is { } hasSecrets)
+            return hasSecrets;
+        var read = await ReadAsync(store => store.Secrets.ListHostsAsync(call.Tenant)).ConfigureAwait(false);
+        hosts.Set(read, revision);
+        return read.Contains(host);
     }
 
     private static OpenSecret Decrypt(StoredSecret stored, SecretKeys keys) =>
@@ -71,14 +100,14 @@ internal sealed class SecretSource(NodeServices node, HostCallContext call, Canc
         );
 
     /// <summary>Waits out an outage of the store, for as long as the program waits for its host call.</summary>
-    private async Task<T> ReadAsync<T>(Func<SecretTable, Task<T>> read)
+    private async Task<T> ReadAsync<T>(Func<ProgramStore, Task<T>> read)
     {
         while (true)
         {
             try
             {
                 ProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
-                return await read(store.Secrets).ConfigureAwait(false);
+                return await read(store).ConfigureAwait(false);
             }
             catch (StoreUnavailableException)
             {

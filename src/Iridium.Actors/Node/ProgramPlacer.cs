@@ -92,11 +92,17 @@ internal sealed class ProgramPlacer(
             && await catalog.FindRolloutAsync(tenant.Name, request.Program.Name).ConfigureAwait(false) is not null
         )
             return Fail(FailureKind.Rejected, $"The name '{request.Program}' belongs to a deployment. Choose another.");
+        bool isOfOneEvent = EventNames.IsOwnName(request.Program.Name);
+        // The name is as new as its event. If another node has delivered that first, the creation is fenced.
+        if (isOfOneEvent && request is { Attempt: 1, Creation: not null, Body: Invoke { Event.IsFirstAttempt: true } })
+            return await CreateAsync(request, tenant, deletions: default).ConfigureAwait(false);
         for (int decisions = 0; decisions < MaxDecisions; decisions++)
         {
             (ProgramRecord? record, NameDeletions deletions) = await store
                 .Names.FindAsync(request.Program)
                 .ConfigureAwait(false);
+            if (record is null && isOfOneEvent && request.Body is not Invoke { Event.Position: > 0 })
+                return await RefuseWithoutEventAsync(request.Program, store).ConfigureAwait(false);
             if (record is null)
                 return await CreateAsync(request, tenant, deletions).ConfigureAwait(false);
             if (CheckState(tenant, record.Origin.Deployment, record.DeploymentState) is { } paused)
@@ -130,6 +136,12 @@ internal sealed class ProgramPlacer(
         }
         return Wait("other nodes keep changing it");
     }
+
+    /// <summary>Only its event creates the instance of a plain handler, and nothing activates a packed one.</summary>
+    private static async Task<Placement> RefuseWithoutEventAsync(ProgramId id, ProgramStore store) =>
+        await store.PackedInstances.FindAsync(id).ConfigureAwait(false) is { } packed
+            ? new Placement.Refuse(Failed.Ended(id, packed.State.Status))
+            : Fail(FailureKind.NotFound, $"There is no program '{id}'.");
 
     /// <summary>A call that does not bind has no effect, so it must not delete the program that it replaces.</summary>
     private async Task<Failed?> FindMismatchAsync(Request request, Tenant tenant)

@@ -19,7 +19,12 @@ internal sealed class HistoryLoader(NodeServices node, ProgramRecord program)
     public async Task<RecordedHistory> LoadAsync(bool allowsDamage = false)
     {
         ProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
-        StoredHistory stored = await store.History.LoadAllAsync(program.Instance, allowsDamage).ConfigureAwait(false);
+        StoredHistory stored = program.Packed?.History
+            ?? await store.History.LoadAllAsync(program.Instance, allowsDamage).ConfigureAwait(false);
+        // It may have been packed since its row was read.
+        if (stored is { Snapshots: [], Entries: [] })
+            stored = (await store.PackedInstances.FindAsync(program.Id).ConfigureAwait(false))?.Packed!.History
+                ?? stored;
         return await AddCodeAsync(stored).ConfigureAwait(false);
     }
 

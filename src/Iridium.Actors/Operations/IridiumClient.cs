@@ -13,7 +13,7 @@ using Iridium.Palladium.Library.Modules.Programs;
 namespace Iridium.Actors.Operations;
 
 /// <inheritdoc cref="IIridiumAdmin"/>
-internal sealed class IridiumClient(string tenant, ClientContext context) : IIridiumAdmin
+internal sealed class IridiumClient(string tenant, ClientContext context) : IIridiumAdmin, IEventBatchPublisher
 {
     public string Tenant => tenant;
 
@@ -49,13 +49,24 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
 
     public async Task<EventReceipt> PublishAsync(IridiumEvent published, CancellationToken cancellationToken = default)
     {
+        List<EventReceipt> receipts = [];
+        await PublishAllAsync([published], receipts, cancellationToken).ConfigureAwait(false);
+        return receipts[0];
+    }
+
+    public async Task PublishAllAsync(
+        IReadOnlyList<IridiumEvent> events,
+        List<EventReceipt> receipts,
+        CancellationToken cancellationToken
+    )
+    {
         try
         {
-            return await Events.PublishAsync(published, cancellationToken).ConfigureAwait(false);
+            await Events.PublishAllAsync(events, receipts, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception error)
         {
-            context.CountRejection(tenant, $"Event {published?.Type}", error);
+            context.CountRejection(tenant, $"Event {events.ElementAtOrDefault(receipts.Count)?.Type}", error);
             throw;
         }
     }

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.ExceptionServices;
 using System.Text.Json;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Node;
@@ -12,23 +13,50 @@ namespace Iridium.Actors.Operations;
 /// <summary>Publishes, lists, discards and erases the events of one tenant.</summary>
 internal sealed class IridiumEvents(string tenant, ClientContext context)
 {
-    public async Task<EventReceipt> PublishAsync(IridiumEvent published, CancellationToken cancellationToken)
+    /// <inheritdoc cref="IEventBatchPublisher.PublishAllAsync"/>
+    public async Task PublishAllAsync(
+        IEnumerable<IridiumEvent> events,
+        List<EventReceipt> receipts,
+        CancellationToken cancellationToken
+    )
     {
-        StoredEvent stored = ToStored(published, out string? mismatch);
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
-        stored.At = published.Time ?? node.Clock.Now;
-        CallAdmission.TakeCall(node.Tenants[tenant]);
-        Publication publication = await node
-            .Publisher.PublishAsync(tenant, stored, cancellationToken)
-            .ConfigureAwait(false);
-        if (mismatch is not null && node.Tenants[tenant].Log.Admits(node.Logger, tenant, mismatch))
-            node.Logger.EventMismatch(published.Type, tenant, Log.Escape(mismatch));
-        return new EventReceipt
+        Queue<(StoredEvent Event, string? Mismatch)> admitted = [];
+        ExceptionDispatchInfo? refusal = null;
+        try
         {
-            Id = published.Id,
-            IsDuplicate = publication.IsDuplicate,
-            Deployments = publication.Deployments,
-        };
+            foreach (IridiumEvent published in events)
+            {
+                StoredEvent stored = ToStored(published, out string? mismatch);
+                stored.At = published.Time ?? node.Clock.Now;
+                CallAdmission.TakeCall(node.Tenants[tenant]);
+                admitted.Enqueue((stored, mismatch));
+            }
+        }
+        catch (Exception failure) when (admitted.Count > 0)
+        {
+            refusal = ExceptionDispatchInfo.Capture(failure);
+        }
+        var publications = node.Publisher.PublishAllAsync(
+            tenant,
+            [.. admitted.Select(one => one.Event)],
+            cancellationToken
+        );
+        await foreach (Publication publication in publications.ConfigureAwait(false))
+        {
+            (StoredEvent stored, string? mismatch) = admitted.Dequeue();
+            if (mismatch is not null && node.Tenants[tenant].Log.Admits(node.Logger, tenant, mismatch))
+                node.Logger.EventMismatch(stored.Type, tenant, Log.Escape(mismatch));
+            receipts.Add(
+                new EventReceipt
+                {
+                    Id = stored.Id,
+                    IsDuplicate = publication.IsDuplicate,
+                    Deployments = publication.Deployments,
+                }
+            );
+        }
+        refusal?.Throw();
     }
 
     /// <summary>Validates an event, and converts all but its time.</summary>

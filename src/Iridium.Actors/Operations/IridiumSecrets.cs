@@ -20,11 +20,14 @@ internal sealed class IridiumSecrets(string tenant, ClientContext context) : IIr
         if (owner.SharesWorker)
             throw SecretTable.SharedWorker(tenant);
         var secret = new StoredSecret(tenant, name, use.Host, use.ToStored(), node.Clock.Now);
+        var confirmation = new RevisionConfirmation(node, store);
         Task writing = store.Secrets.SetAsync(keys.Encrypt(secret, value), owner.Limits.MaxStoredBytes);
         await context
             .Audit.RecordAsync(tenant, $"set the secret {name} for {use.Host} ({use.Place})", writing)
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
+        // The host may know the value already, so all nodes must search its responses from now on.
+        await confirmation.WaitAsync(tenant, cancellationToken).ConfigureAwait(false);
     }
 
     public Task<IReadOnlyList<SecretDescription>> ListAsync(CancellationToken cancellationToken = default) =>

@@ -23,11 +23,13 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         ProgramRecord? stored =
             id.Node is null && node.Session.Store is { } store
-                ? await store.FindProgramAsync(id).ConfigureAwait(false)
+                ? await store.FindWithPackedAsync(id).ConfigureAwait(false)
                 : null;
         if (stored is { State.Owner: null } passivated)
         {
-            var all = ReadStoredAsync(node, passivated.Instance, offset, long.MaxValue, cancellationToken);
+            var all = passivated.Packed is null
+                ? ReadStoredAsync(node, passivated.Instance, offset, long.MaxValue, cancellationToken)
+                : OutputOf(passivated.Packed, offset).ToAsyncEnumerable();
             await foreach (OutputChunk chunk in all.ConfigureAwait(false))
                 yield return chunk;
             yield break;
@@ -35,7 +37,12 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
         for (long end = long.MaxValue; offset < end; )
         {
             var read = new ReadUpdates(0, offset, int.MaxValue, 0, 0, 0);
-            var updates = await context.RequestAsync<Updates>(id, read, cancellationToken).ConfigureAwait(false);
+            if (await TryReadAsync(read, cancellationToken).ConfigureAwait(false) is not { } updates)
+            {
+                foreach (OutputChunk chunk in await ReadPackedAsync(node, offset).ConfigureAwait(false))
+                    yield return chunk;
+                yield break;
+            }
             // A program that keeps printing must not keep the subscriber forever.
             end = updates.Output.IsEmpty ? 0 : Math.Min(end, updates.End);
             IAsyncEnumerable<OutputChunk> output = OutputOf(node, updates, offset, cancellationToken);
@@ -64,6 +71,8 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
                     .ConfigureAwait(false);
                 if (response is not Updates updates || updates.StoredAs != (last ?? updates).StoredAs)
                 {
+                    foreach (OutputChunk chunk in await ReadPackedAsync(node, cursor.Offset).ConfigureAwait(false))
+                        yield return chunk;
                     yield return new ProgramExited(
                         await ExitOfAsync(node, response, last, cancellationToken).ConfigureAwait(false)
                     );
@@ -102,6 +111,27 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
         }
     }
 
+    /// <returns>Null if the program has been packed meanwhile.</returns>
+    private async Task<Updates?> TryReadAsync(ReadUpdates read, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await context.RequestAsync<Updates>(id, read, cancellationToken).ConfigureAwait(false);
+        }
+        catch (ProgramEndedException) when (EventNames.IsOwnName(id.Name))
+        {
+            return null;
+        }
+    }
+
+    private async Task<IEnumerable<OutputChunk>> ReadPackedAsync(NodeServices node, long offset) =>
+        node.Session.Store is { } store && await store.PackedInstances.FindAsync(id).ConfigureAwait(false) is { } found
+            ? OutputOf(found.Packed!, offset)
+            : [];
+
+    private static IEnumerable<OutputChunk> OutputOf(PackedInstance packed, long offset) =>
+        packed.ReadOutput().Where(chunk => chunk.End > offset).Select(chunk => Clip(chunk, offset, long.MaxValue));
+
     /// <summary>Explains why a program has stopped replying to polls.</summary>
     private async Task<ProgramExit> ExitOfAsync(
         NodeServices node,
@@ -126,7 +156,7 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
             return new ProgramExit(ProgramStatus.Lost, 0, last?.Fuel ?? 0, run);
         return
             node.Session.Store is { } store
-            && await store.FindProgramAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false)
+            && await store.FindWithPackedAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false)
                 is { State: { Status.IsFinal: true } state }
             ? new ProgramExit(state.Status, state.ExitCode, state.Fuel, state.Restarts + 1)
             : new ProgramExit(ProgramStatus.Terminated, 0, last?.Fuel ?? 0, run);

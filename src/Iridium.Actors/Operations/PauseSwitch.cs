@@ -7,11 +7,7 @@ namespace Iridium.Actors.Operations;
 /// <summary>Begins or ends the pause of a tenant or a deployment, and waits until all nodes obey.</summary>
 internal sealed class PauseSwitch(string tenant, ClientContext context, NodeServices node, ProgramStore store)
 {
-    /// <summary>The first and the longest wait between two readings of the confirmations.</summary>
-    private const int MinPollMilliseconds = 5,
-        MaxPollMilliseconds = 100;
-
-    private readonly long _generation = store.Database.Generation;
+    private readonly RevisionConfirmation _confirmation = new(node, store);
 
     public async Task SetSuspendedAsync(bool isSuspended, CancellationToken cancellationToken)
     {
@@ -47,33 +43,14 @@ internal sealed class PauseSwitch(string tenant, ClientContext context, NodeServ
     {
         try
         {
-            await ConfirmAsync(cancellationToken).ConfigureAwait(false);
+            node.Catalog.InvalidateDeployments();
+            await _confirmation.WaitAsync(tenant, cancellationToken).ConfigureAwait(false);
         }
         finally
         {
             // The change has woken a page of the rows, but a node that had not confirmed it postpones them again.
             if (endsPause)
                 await store.Inbox.ReleaseAsync(tenant, deployment).ConfigureAwait(false);
-        }
-    }
-
-    /// <summary>Waits until each node has confirmed the store's present revision, or has lost its lease.</summary>
-    /// <remarks>The message only saves time. A node that it does not reach reads the change with its lease.</remarks>
-    private async Task ConfirmAsync(CancellationToken cancellationToken)
-    {
-        long revision = (await store.Leases.ReadAsync().ConfigureAwait(false)).Revisions.Latest;
-        node.Catalog.InvalidateDeployments();
-        _ = context.BroadcastAsync(tenant, new ConfirmRevision(), CancellationToken.None);
-        for (int wait = MinPollMilliseconds; ; wait = Math.Min(2 * wait, MaxPollMilliseconds))
-        {
-            bool isApplied = await store.Leases.IsAppliedAsync(revision).ConfigureAwait(false);
-            if (store.Database.HasGoneBack || store.Database.Generation != _generation)
-                throw new StoreUnavailableException("The store has gone back in time. Repeat the request.");
-            if (isApplied)
-                return;
-            if (node.HasStopped)
-                throw new NodeUnavailableException("This node stopped before all had confirmed the change. Repeat it.");
-            await Task.Delay(TimeSpan.FromMilliseconds(wait), context.Time, cancellationToken).ConfigureAwait(false);
         }
     }
 }

@@ -327,6 +327,10 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     {
         ArgumentNullException.ThrowIfNull(point);
         ProgramRecord record = await FindNamedAsync("can be restored", cancellationToken).ConfigureAwait(false);
+        if (record.Packed is not null)
+            throw new ProgramRejectedException(
+                $"'{id}' has handled its event, and cannot be restored. To run its handler again, publish a new event."
+            );
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         Task restoring = new Restorer(id, context, node, store, cancellationToken).RestoreAsync(record, point);
         await context.Audit.RecordAsync(id.Tenant, $"restore {id} to {point}", restoring).ConfigureAwait(false);
@@ -342,12 +346,16 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
                 $"{id} is an unnamed script, which has no stored data. Terminate it instead."
             );
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        ProgramRecord? record = await store.FindProgramAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false);
+        ProgramRecord? record = await store.FindWithPackedAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false);
         if (record is null)
             return false;
+        if (record.Packed is not null)
+            return await context
+                .Audit.RecordAsync(id.Tenant, $"delete {id}", store.PackedInstances.DeleteAsync(id))
+                .ConfigureAwait(false);
         var deleting = store.Deletions.DeleteProgramAsync(record.Instance);
         if (await context.Audit.RecordAsync(id.Tenant, $"delete {id}", deleting).ConfigureAwait(false) is null)
-            return false;
+            return EventNames.IsOwnName(id.Name) && await store.PackedInstances.DeleteAsync(id).ConfigureAwait(false);
         await context
             .EvictAsync(id.Tenant, new Evict(id.Name, record.Instance), cancellationToken)
             .ConfigureAwait(false);
@@ -697,7 +705,8 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     private async Task<ProgramRecord> FindAsync(CancellationToken cancellationToken)
     {
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        return await store.FindProgramAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false) ?? throw NotFound();
+        return await store.FindWithPackedAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false)
+            ?? throw NotFound();
     }
 
     private Task<ProgramRecord> FindNamedAsync(string ability, CancellationToken cancellationToken) =>

@@ -41,6 +41,8 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
 
     public RunTable Runs { get; } = new(database);
 
+    public PackedInstanceTable PackedInstances { get; } = new(database);
+
     public InboxTable Inbox { get; } = new(database);
 
     public Notices Notices { get; } = new(database);
@@ -125,6 +127,10 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
         var found = database.FindAsync(CatalogTable.ByName(id), row => CatalogTable.Read(row, id.Tenant));
         return await found.ConfigureAwait(false) is { IsStaged: false } program ? program : null;
     }
+
+    /// <summary>Also finds an instance that is <see cref="ProgramRecord.Packed"/>, for those who only read.</summary>
+    public async Task<ProgramRecord?> FindWithPackedAsync(ProgramId id) =>
+        await FindProgramAsync(id).ConfigureAwait(false) ?? await PackedInstances.FindAsync(id).ConfigureAwait(false);
 
     /// <summary>Returns the key that seals links. The first node that needs it makes it.</summary>
     public async Task<byte[]> GetLinkKeyAsync()

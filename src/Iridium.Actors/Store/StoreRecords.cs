@@ -68,6 +68,9 @@ internal sealed record ProgramRecord(
 
     /// <summary>Whether the row belongs to an import that has not been published.</summary>
     public bool IsStaged { get; init; }
+
+    /// <summary>Its history and output, if it has no row because its run has taken its place.</summary>
+    public PackedInstance? Packed { get; init; }
 }
 
 /// <summary>The part of a catalog row that is set when the program is created, upgraded or restored.</summary>
@@ -324,7 +327,21 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
 
     /// <summary>The fuel to add to the tenant's usage.</summary>
     public long UsedFuel { get; init; }
+
+    /// <summary>Not null if the program leaves the catalog. It includes the entry, the output and the runs.</summary>
+    public Packing? Packing { get; init; }
+
+    /// <summary>Whether events that wait for <c>MaxPrograms</c> may be able to continue after it.</summary>
+    public bool MakesRoom => WakesEvents && State is { TakesRoom: false };
+
+    /// <summary>The store sets it when the commit has succeeded.</summary>
+    public CommitReport Report { get; set; }
 }
+
+/// <summary>What a commit has found to follow it, so that its node need not look.</summary>
+/// <param name="HasWokenNotices">Whether the end of its program has made any notice due.</param>
+/// <param name="IsRoomAwaited">Whether it has made room among its tenant's programs, and an event waits for it.</param>
+internal readonly record struct CommitReport(bool HasWokenNotices, bool IsRoomAwaited);
 
 /// <summary>A program's labels before and after a commit, in the form of <c>ProgramLabels</c>.</summary>
 /// <remarks>

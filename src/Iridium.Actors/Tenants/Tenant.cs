@@ -150,6 +150,8 @@ internal sealed class Tenant
 
     public ActivityWindow Activity { get; } = new();
 
+    public SecretHosts SecretHosts { get; } = new();
+
     /// <summary>The usage that has not been written to the store yet.</summary>
     public (long Calls, long Fuel) Unrecorded =>
         (Volatile.Read(ref _unrecordedCalls), Volatile.Read(ref _unrecordedFuel));

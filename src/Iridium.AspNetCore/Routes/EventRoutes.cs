@@ -91,8 +91,7 @@ internal static class EventRoutes
         List<EventReceipt> results = [];
         try
         {
-            foreach (IridiumEvent published in events)
-                results.Add(await PublishAsync(request, published));
+            await request.Client.PublishAllAsync(events, results, request.Cancellation);
         }
         catch (Exception failure) when (ApiProblem.From(failure) is { } problem)
         {

@@ -243,6 +243,9 @@ internal sealed record EventMark(long Position, bool IsSerial)
     /// <summary>A hash of that version's handlers.</summary>
     public long Handlers { get; init; }
 
+    /// <summary>Whether the sender knows of no earlier attempt to deliver it. It is only a hint.</summary>
+    public bool IsFirstAttempt { get; init; }
+
     /// <summary>The message with which the call fails instead of starting; otherwise null.</summary>
     public string? Refusal { get; init; }
 

@@ -28,8 +28,10 @@ public sealed class EventTests : EventTest
 
         await Task.WhenAll(Client.PublishAsync(created), Client.PublishAsync(created));
         await Client.PublishAsync(new IridiumEvent("tickets"));
-        await Until(() => Alive() == 0 && Database.Count("iridium_program") == 2);
-        await Client.GetProgram((await Client.ListProgramsAsync().FirstAsync()).Id).DeleteAsync();
+        await RunsAsync(RunStatus.Succeeded, 2);
+        await Until(() => Alive() == 0);
+        var first = new ProgramId(Client.Tenant, (await Client.ListRunsAsync().FirstAsync()).Program);
+        Assert.True(await Client.GetProgram(first).DeleteAsync());
         await Client.PublishAsync(created);
 
         Assert.Equal(0, Database.Count("iridium_inbox"));

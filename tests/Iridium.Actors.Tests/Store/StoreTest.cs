@@ -166,8 +166,14 @@ public abstract class StoreTest : IAsyncLifetime
 
     private protected async Task SweepAsync(DateTimeOffset now)
     {
-        for (int rounds = 0; await Store.Sweeper.SweepAsync(now); rounds++)
+        for (int rounds = 0; await Store.Sweeper.SweepAsync(now, hasRows: await PollAsync()); rounds++)
             Assert.True(rounds < 100, "The sweep does not finish.");
+
+        // As on a node, a step whose query misses its rows does not run.
+        async Task<bool> PollAsync() =>
+            (await Store.Inbox.PollAsync(now, housekeeping: Store.Sweeper.Queries(now, now))).Work.HasFlag(
+                DueWork.Housekeeping
+            );
     }
 
     private protected async Task<TenantUsage> UsageAsync()

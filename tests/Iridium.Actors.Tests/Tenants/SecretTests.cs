@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using Iridium.Actors.HostModules;
+using Iridium.Actors.Store;
 using Iridium.Actors.Tests.HostModules;
 using Iridium.Actors.Tests.Workers;
 using Iridium.Palladium;
@@ -90,6 +91,23 @@ public sealed class SecretTests : IAsyncLifetime
         Assert.NotEmpty(_store.Search(Withheld));
         Assert.Empty(_store.Search("9fQ2xT7mWb"));
         Assert.DoesNotContain(node.Log, line => line.Contains("9fQ2xT7mWb"));
+    }
+
+    [Fact]
+    public async Task A_host_that_had_no_secret_is_searched_as_soon_as_one_has_been_sent()
+    {
+        await using TestNode node = await StartAsync(_key);
+        ProgramHandle app = await node.DeployAsync("app", Source, tenant: "acme");
+        await node.Services.Session.RefreshAsync();
+        Assert.Equal(200, await app.Call<int>("fetch", $"{Url}/log", null));
+        // As if another node had stored it, and had crashed before it told anyone.
+        var secret = new StoredSecret("acme", "stripe", Bearer.Host, Bearer.ToStored(), DateTimeOffset.UtcNow);
+        StoredSecret encrypted = new SecretKeys(node.Services.Options.Secrets).Encrypt(secret, Value);
+        await node.Services.Session.Store!.Secrets.SetAsync(encrypted, maxStoredBytes: null);
+
+        await app.Call("fetch", Url);
+
+        Assert.EndsWith(Withheld, await FailureAsync(app, "RequestException", "fetch", $"{Url}/log", null));
     }
 
     [Fact]

@@ -75,7 +75,9 @@ internal sealed class RecordedAnswers(ProgramId deployment, NodeServices node, P
             .ListRunsAsync(deployment.Name, [.. events.Keys])
             .ConfigureAwait(false);
         List<Source> sources = [];
-        foreach ((long number, string handler, ProgramRecord program) in runs.DistinctBy(run => run.Program.Instance))
+        foreach (
+            (long number, _, string handler, ProgramRecord program) in runs.DistinctBy(run => run.Program.Instance)
+        )
         {
             (string subject, string id) = events[number];
             sources.Add(

@@ -43,7 +43,7 @@ internal static class CatalogTable
     /// Since the placement, a namesake may have been created, have run the same request, and have been deleted. If that
     /// deletion is still in flight, the statement cannot see it, and the unique index would only wait for it. So the
     /// statement also looks for the namesake itself. Likewise, the statement that holds the origin misses a pause for
-    /// whose lock it has waited.
+    /// whose lock it has waited. A program that is packed at once passes the same checks, and gets no row.
     /// </remarks>
     public static SqlStatement Insert(SqlTransaction transaction, OriginKey origin, ProgramCommit commit)
     {
@@ -62,19 +62,33 @@ internal static class CatalogTable
         SqlText isNotDeployed = commit.IsStarted
             ? (SqlText)$"AND NOT {DeploymentNames.IsDeployed($"o.tenant", name)}"
             : SqlText.Empty;
-        return transaction.Add(
-            $"""
-            INSERT INTO iridium_program (tenant, origin, {columns:names})
-            SELECT o.tenant, o.id, {columns:values} {OriginTable.ByKey(origin)} AND {PauseTable.OfOrigin} IS NULL
+        // A commit that accepts the event requires its row anyway. Otherwise a late copy of a packed instance's event
+        // would run the top-level code again.
+        SqlText hasEvent = SqlText.If(
+            EventNames.IsOwnName(name) && !commit.AcceptedEvents.Any(accepted => accepted.IsNew),
+            $"AND EXISTS (SELECT 1 {InboxTable.EventsOf($"o.tenant", name)} {Db.Share})"
+        );
+        SqlText ifAllowed = $"""
+            {OriginTable.ByKey(origin)} AND {PauseTable.OfOrigin} IS NULL
                 AND {DeploymentStates.Of($"o.tenant", $"o.deployment")} IS NULL
                 AND NOT EXISTS (SELECT 1 FROM iridium_tombstone WHERE instance = {program.Instance})
                 AND NOT EXISTS (SELECT 1 FROM iridium_deletion WHERE tenant = {origin.Tenant} AND scope = 'program'
                     AND subject = {DeletionLog.SubjectOf(name)} AND number > {program.PreviousDeletion})
-                {Db.IfConcurrent(hasNoNamesake)} {isNotDeployed}
-            ON CONFLICT DO NOTHING
+                {isNotDeployed} {hasEvent}
+            """;
+        if (commit.Packing is not null)
+            return transaction.Add<long>($"SELECT 1 {ifAllowed} {hasNoNamesake}");
+        return transaction.Add(
+            $"""
+            INSERT INTO iridium_program (tenant, origin, {columns:names})
+            SELECT o.tenant, o.id, {columns:values} {ifAllowed} {Db.IfConcurrent(hasNoNamesake)} ON CONFLICT DO NOTHING
             """
         );
     }
+
+    /// <summary>Deletes the row of a program that is being packed, if it has the epoch.</summary>
+    public static SqlStatement Remove(SqlTransaction transaction, long instance, long epoch) =>
+        transaction.Add($"DELETE FROM iridium_program WHERE instance = {instance} AND epoch = {epoch} AND {IsVisible}");
 
     /// <summary>
     /// Writes the commit's epoch and state. Only the row knows of the latest dismissal, so the statement decides

@@ -18,10 +18,14 @@ namespace Iridium.Actors.Store;
 /// The <see cref="SqlTransaction.Subject"/> of each statement is the list of the commits that it is written for.
 /// </para>
 /// </remarks>
-internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions options)
+/// <param name="wasStored">
+/// Whether an origin has been committed before. If it has been deleted since, the commit is repeated in a slower mode.
+/// </param>
+internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions options, Predicate<OriginKey> wasStored)
 {
     public async ValueTask<bool> WriteAsync(List<PendingCommit> commits, CommitMode mode)
     {
+        transaction.KeepPlans();
         if (mode != CommitMode.Waiting)
             transaction.AvoidWaiting();
 
@@ -46,13 +50,20 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         commits
             .GroupBy(commit => commit.Tenant)
             .OrderBy(same => same.Key, StringComparer.Ordinal)
-            .Select(same => same.ToArray());
+            .Select(same => same.Count() == 1 ? same.First().Alone : [.. same]);
 
     /// <summary>Sends everything at once, and has the database roll back if a guard fails.</summary>
     private async ValueTask WriteOptimisticallyAsync(List<PendingCommit> commits)
     {
         foreach (PendingCommit[] same in ByOrigin(commits))
-            transaction.Require((await HoldOriginAsync(same)).Id);
+        {
+            transaction.Subject = same;
+            OriginKey origin = same[0].Origin!;
+            if (same[0].Commit.Kind == CommitKind.Create && wasStored(origin))
+                transaction.Require(OriginTable.Hold(transaction, origin));
+            else
+                transaction.Require((await HoldOriginAsync(same)).Id);
+        }
         foreach (PendingCommit commit in commits)
         {
             Guard(commit);
@@ -155,6 +166,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         pending.Guard = (commit.Kind, pending.Entry) switch
         {
             (CommitKind.Create, _) => CatalogTable.Insert(transaction, pending.Origin!, commit),
+            _ when commit.Packing is not null => CatalogTable.Remove(transaction, pending.Instance, epoch),
             (CommitKind.Append, { } entry) => HistoryTables.Append(transaction, pending.Instance, epoch, entry),
             (_, { } entry) => HistoryTables.AppendAfterRecovery(transaction, commit, entry),
             _ => HistoryTables.CheckEnd(transaction, pending.Instance, epoch, commit.PreviousFuel, commit.JournalEnd),
@@ -167,7 +179,10 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         foreach (PendingCommit commit in accepted)
         {
             transaction.Subject = commit.Alone;
-            WriteData(commit);
+            if (commit.Commit.Packing is null)
+                WriteData(commit);
+            else
+                PackedInstanceTable.Write(transaction, commit.Commit);
             if (commit.Snapshot is { } snapshot)
                 prunings.Add(WriteSnapshot(commit, snapshot));
         }
@@ -264,17 +279,21 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         string tenant = commits[0].Tenant;
         var usage = new TenantUsage
         {
-            Programs = commits.Count(commit => commit.Commit.Kind == CommitKind.Create),
+            Programs = commits.Sum(commit => commit.AddedPrograms),
             Calls = commits.Sum(commit => commit.Commit.UsedCalls),
             Fuel = commits.Sum(commit => commit.Commit.UsedFuel),
         };
         transaction.Subject = commits;
         if (usage is not { Programs: 0, Calls: 0, Fuel: 0 })
             TenantTable.AddUsage(transaction, $"name = {tenant}", usage);
+        SqlStatement? waitingForRoom = commits.Any(pending => pending.Commit.MakesRoom)
+            ? InboxTable.FindWaitingForRoom(transaction, tenant)
+            : null;
         foreach (PendingCommit pending in commits)
         {
             transaction.Subject = pending.Alone;
             ProgramCommit commit = pending.Commit;
+            pending.WaitingForRoom = commit.MakesRoom ? waitingForRoom : null;
             if (pending.IsCheckpoint)
                 CatalogTable.Checkpoint(transaction, commit);
             // A dismissal that has raced with the retried failure has left its runs as they were.
@@ -283,7 +302,11 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             if (commit.OriginBlobs is not null)
                 OriginTable.Assign(transaction, pending.Origin!, pending.Instance);
             if (commit.State is { Status.IsFinal: true })
-                Notices.AnnounceEnd(transaction, TenantTable.IdOf(tenant), commit.Program.Id.Name);
+                pending.WokenNotices = Notices.AnnounceEnd(
+                    transaction,
+                    TenantTable.IdOf(tenant),
+                    commit.Program.Id.Name
+                );
             else if (commit.WakesCallers || commit.State?.Status == ProgramStatus.Faulted)
                 Notices.WakeCallers(transaction, commit.Program.Id);
             if (commit.DropsWatches)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Iridium.Actors.Store.Sql;
 using Microsoft.Extensions.Logging;
 
@@ -6,6 +7,10 @@ namespace Iridium.Actors.Store;
 /// <summary>Group commit: it writes the batches that a <see cref="CommitQueue"/> forms. It is thread-safe.</summary>
 internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, ILogger logger)
 {
+    /// <summary>Beyond this many origins, all are forgotten, which costs each one statement more.</summary>
+    private const int MaxStoredOrigins = 20_000;
+
+    private readonly ConcurrentDictionary<OriginKey, bool> _storedOrigins = [];
     private readonly Lock _gate = new();
     private readonly CommitQueue _queue = new(database.Lanes, database.LanesOfTenant);
     private TaskCompletionSource? _drained;
@@ -123,11 +128,26 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
     private async Task<bool> RunTransactionAsync(List<PendingCommit> commits, CommitMode mode)
     {
         await database
-            .WriteAsync("commit", write => new CommitBatch(write, options).WriteAsync(commits, mode), commits)
+            .WriteAsync(
+                "commit",
+                write => new CommitBatch(write, options, _storedOrigins.ContainsKey).WriteAsync(commits, mode),
+                commits
+            )
             .ConfigureAwait(false);
         foreach (PendingCommit commit in commits.Where(commit => commit.Outcome == CommitOutcome.Committed))
+        {
             database.Storage.Add(commit.Tenant, commit.StoredBytes, commit.HistoryBytes);
+            commit.Commit.Report = commit.Report;
+            if (commit.Origin is { } origin)
+                NoteStored(origin);
+        }
         return true;
+    }
+
+    private void NoteStored(OriginKey origin)
+    {
+        if (_storedOrigins.TryAdd(origin, true) && _storedOrigins.Count > MaxStoredOrigins)
+            _storedOrigins.Clear();
     }
 
     private async Task WriteAsync(List<PendingCommit> commits, CommitMode mode)

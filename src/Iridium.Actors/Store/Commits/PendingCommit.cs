@@ -20,6 +20,12 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
                 IsFromDeployment = commit.IsFromDeployment,
                 IsForCreation = commit.Kind == CommitKind.Create,
             };
+        if (commit.Packing is { } packing)
+        {
+            HistoryBytes = 2 * RowBytes + packing.Instance.Length;
+            Bytes = HistoryBytes;
+            return;
+        }
         if (commit.Entry is { } entry)
             Entry = PackedEntry.Pack(Instance, entry, compress: false);
         if (commit.Snapshot is { } snapshot)
@@ -90,7 +96,10 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
     /// <summary>
     /// Whether it updates the catalog row. A new row already has its state.
     /// </summary>
-    public bool IsCheckpoint => Commit.State is not null && Commit.Kind != CommitKind.Create;
+    public bool IsCheckpoint => Commit.State is not null && Commit is { Kind: not CommitKind.Create, Packing: null };
+
+    /// <summary>By how much it changes the number of rows in the catalog.</summary>
+    public int AddedPrograms => (Commit.Kind == CommitKind.Create ? 1 : 0) - (Commit.Packing is null ? 0 : 1);
 
     /// <summary>A list of only this commit.</summary>
     public PendingCommit[] Alone => field ??= [this];
@@ -104,6 +113,14 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
     /// For a creation beyond its tenant's limit: the query for an existing program with the same name.
     /// </summary>
     public SqlQuery<ProgramRecord>? Namesake { get; set; }
+
+    /// <summary>The statements whose rows make the <see cref="Report"/>; null where it needs none.</summary>
+    public SqlStatement? WokenNotices { get; set; }
+
+    /// <inheritdoc cref="WokenNotices"/>
+    public SqlStatement? WaitingForRoom { get; set; }
+
+    public CommitReport Report => new(WokenNotices?.Count > 0, WaitingForRoom?.Count > 0);
 
     public CommitOutcome Outcome =>
         Guard?.Count == 1 ? CommitOutcome.Committed

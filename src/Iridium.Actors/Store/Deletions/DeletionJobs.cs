@@ -127,7 +127,9 @@ internal sealed class DeletionJobs(SqlDatabase database)
         await JobTable.CancelForDeletionAsync(transaction, job);
         BatchTable.Erase(transaction, job.Description.Tenant, name);
         await JobTable.RequireRoomAsync(transaction, job, maxJobs);
-        return (true, Start(transaction, job with { TenantId = id }));
+        job = Start(transaction, job with { TenantId = id });
+        PackedInstanceTable.BeginDeletion(transaction, job);
+        return (true, job);
     }
 
     private static async ValueTask<JobRecord?> HideTenantAsync(SqlTransaction transaction, JobRecord job)
@@ -188,7 +190,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
         List<long> origins = await transaction.QueryAsync<long>($"{HiddenOrigins(job)} LIMIT {PageSize}");
         OriginTable.DeleteUnused(transaction, [.. origins]);
         if (job.Description.Action != JobAction.DeleteTenant)
-            return origins.Count == PageSize;
+            return origins.Count == PageSize || await PackedInstanceTable.DeletePageAsync(transaction, job);
         SqlStatement[] pages =
         [
             .. StoreTable

@@ -29,6 +29,9 @@ internal sealed record Publication(bool IsDuplicate, string[] Deployments, Event
 {
     /// <summary>Why it was not stored; otherwise null.</summary>
     public IridiumException? Rejection { get; init; }
+
+    /// <summary>Once it is committed, the whole queues of its plain handlers, which therefore need no read.</summary>
+    public IEnumerable<InboxPage> Pages { get; init; } = [];
 }
 
 /// <summary>Stores each event once, with its data, and removes it together with its runs.</summary>
@@ -40,9 +43,8 @@ internal sealed class EventLog(SqlDatabase database)
     /// </summary>
     public const int WebhookDivisor = 10;
 
-    /// <summary>The handlers of one event, and about those of one transaction, which delays others on SQLite.</summary>
-    private const int MaxRoutes = 4096,
-        MaxBatchRoutes = 64;
+    /// <summary>A tenant that has more events at once gains little from sharing a transaction with others.</summary>
+    private const int MaxSharedEvents = 4;
 
     /// <summary>About what an event, a run and a row of the inbox each take besides their data.</summary>
     public const int RowBytes = 300;
@@ -75,7 +77,7 @@ internal sealed class EventLog(SqlDatabase database)
             AND p.tenant = r.tenant AND p.name = r.program
         """;
 
-    private sealed record Known(long ContentHash, bool HasData, string? Deployment, bool IsPublished);
+    private sealed record Share(string Tenant, StoredEvent[] Events, DateTimeOffset Now);
 
     private sealed record Logged(DateTimeOffset PublishedAt, long Number);
 
@@ -85,6 +87,15 @@ internal sealed class EventLog(SqlDatabase database)
 
     /// <summary>For how long a handled event is kept, if its tenant's budget for history allows.</summary>
     public TimeSpan Retention { get; init; } = IdRetention;
+
+    /// <summary>The subscribers of each tenant, as its latest publication has read them.</summary>
+    public FairCache<KnownSubscribers> Subscribers =>
+        LazyInitializer.EnsureInitialized(ref field, () =>
+            new(16 << 20, known => known.Bytes, database.Environment.Time)
+        );
+
+    private Batcher<Share, List<Publication>?> Shared =>
+        LazyInitializer.EnsureInitialized(ref field, () => new(database, database.Lanes, AppendSharedAsync));
 
     public static SqlQuery<StoredEvent> ReadHeader(SqlTransaction transaction, long tenant, long number) =>
         transaction.Add(
@@ -98,14 +109,54 @@ internal sealed class EventLog(SqlDatabase database)
 
     /// <summary>Stores and routes the first of some events, in their order.</summary>
     /// <returns>What has become of those that fit into one transaction, which is at least one.</returns>
+    /// <remarks>A rejected event is the last, so that the caller can hold back those that must follow it.</remarks>
     /// <exception cref="ProgramSuspendedException">The tenant has been moved.</exception>
     /// <exception cref="ProgramNotFoundException">The tenant has been deleted recently.</exception>
-    public Task<List<Publication>> AppendAsync(string tenant, IReadOnlyList<StoredEvent> events, DateTimeOffset now) =>
+    public async Task<List<Publication>> AppendAsync(
+        string tenant,
+        IReadOnlyList<StoredEvent> events,
+        DateTimeOffset now
+    )
+    {
+        // A repetition must see its original in the store, so it is left to the next transaction.
+        HashSet<(string, string)> ids = [];
+        StoredEvent[] distinct =
+        [
+            .. events.Take(EventAppender.MaxBatchRoutes).TakeWhile(one => ids.Add((one.Source, one.Id))),
+        ];
+        bool isSmall =
+            distinct.Length <= MaxSharedEvents
+            && distinct.Sum(one => one.CalculateSize()) <= InboxTable.MaxSmallBytes
+            && Subscribers.Find(tenant) is not { AreMany: true };
+        if (isSmall && await Shared.RunAsync(new Share(tenant, distinct, now)).ConfigureAwait(false) is { } shared)
+            return shared;
+        return await AppendAloneAsync(tenant, distinct, now).ConfigureAwait(false);
+    }
+
+    /// <returns>Null for each tenant that needs a transaction of its own.</returns>
+    private Task<List<Publication>?[]> AppendSharedAsync(Share[] shares) =>
         database.WriteAsync("publish", async transaction =>
         {
-            // A repetition must see its original in the store, so it is left to the next transaction.
-            HashSet<(string, string)> ids = [];
-            StoredEvent[] distinct = [.. events.TakeWhile(one => ids.Add((one.Source, one.Id)))];
+            transaction.KeepPlans();
+            EventAppender[] appenders = Array.ConvertAll(shares, share => new EventAppender(
+                this,
+                database,
+                transaction,
+                share.Tenant,
+                share.Events,
+                isShared: true
+            ));
+            await transaction.FlushAsync();
+            var appended = new List<Publication>?[shares.Length];
+            // A second share of a tenant has looked for repetitions before the first was added.
+            foreach ((int index, Share share) in shares.Index().DistinctBy(one => one.Item.Tenant))
+                appended[index] = await appenders[index].CompleteAsync(share.Now);
+            return appended;
+        });
+
+    private Task<List<Publication>> AppendAloneAsync(string tenant, StoredEvent[] distinct, DateTimeOffset now) =>
+        database.WriteAsync("publish", async transaction =>
+        {
             if (await TryAppendAsync(transaction, tenant, distinct, now) is { } appended)
                 return appended;
             // A late event must not bring back a tenant that has been deleted.
@@ -220,7 +271,7 @@ internal sealed class EventLog(SqlDatabase database)
             At = row.Time("happened_at"),
         };
 
-    private static SqlText Is(SqlText tenant, EventIdentity identity) =>
+    public static SqlText Is(SqlText tenant, EventIdentity identity) =>
         $"e.tenant = {tenant} AND e.id_hash = {identity.IdHash} AND e.source_hash = {identity.SourceHash}";
 
     /// <summary>Leaves only the ids of those of some events that are finished.</summary>
@@ -254,26 +305,6 @@ internal sealed class EventLog(SqlDatabase database)
         return finished.Count;
     }
 
-    private static Publication Reject(IridiumException rejection) =>
-        new(IsDuplicate: false, [], []) { Rejection = rejection };
-
-    private static SqlQuery<Known> Find(SqlTransaction transaction, SqlText tenant, EventIdentity identity) =>
-        transaction.Add(
-            $"""
-            SELECT e.content_hash, e.data IS NOT NULL AS has_data, r.deployment,
-                {ImportTable.IsPublished("e")} AS is_published
-            FROM iridium_event e
-            LEFT JOIN iridium_run r {Db.Index("iridium_run_event")} ON r.tenant = e.tenant AND r.event = e.number
-            WHERE {Is(tenant, identity)}
-            """,
-            row => new Known(
-                row.Long("content_hash"),
-                row.Bool("has_data"),
-                row.TextOrNull("deployment"),
-                row.Bool("is_published")
-            )
-        );
-
     /// <summary>Does what <see cref="AppendAsync"/> does, as a part of a transaction.</summary>
     /// <returns>Null if there is no such tenant.</returns>
     public async ValueTask<List<Publication>?> TryAppendAsync(
@@ -283,74 +314,9 @@ internal sealed class EventLog(SqlDatabase database)
         DateTimeOffset now
     )
     {
-        SqlQuery<long> locked = transaction.Add<long>($"SELECT id FROM iridium_tenant WHERE name = {name} {Db.Lock}");
-        // A statement that has waited for the lock would not see the pause of the move that held it.
-        SqlQuery<long?> move = transaction.Add<long?>($"SELECT {PauseTable.MoveOf(TenantTable.IdOf(name))}");
-        SqlQuery<Subscriber> subscribers = EventRouter.ReadSubscribers(transaction, TenantTable.IdOf(name));
-        EventIdentity[] identities = Array.ConvertAll(events, EventIdentity.Of);
-        SqlQuery<Known>[] known = Array.ConvertAll(identities, one => Find(transaction, TenantTable.IdOf(name), one));
+        var appender = new EventAppender(this, database, transaction, name, events, isShared: false);
         await transaction.FlushAsync();
-        if (locked.Rows is not [long tenant])
-            return null;
-        if (move.Rows[0] is not null)
-            throw new ProgramSuspendedException(
-                $"Tenant {name} has been moved, so the event was not stored. Publish it where the tenant is "
-                    + "now. If no other copy of the tenant runs, `iridium resume --all` lets this one continue."
-            );
-        List<Publication> publications = [];
-        for (int index = 0, routes = 0; index < events.Length && routes < MaxBatchRoutes; index++)
-        {
-            publications.Add(Append(events[index], identities[index], known[index].Rows));
-            routes += publications[^1].Routes.Length;
-        }
-        return publications;
-
-        Publication Append(StoredEvent published, EventIdentity identity, List<Known> earlier)
-        {
-            // If the import failed, the row that has acknowledged this event would be removed.
-            if (earlier is [{ IsPublished: false }, ..])
-                return Reject(
-                    new StoreUnavailableException($"An import is adding the event '{published.Id}'. Publish it again.")
-                );
-            if (earlier is [var first, ..] && first.ContentHash != identity.ContentHash)
-                return Reject(
-                    new IdempotencyKeyConflictException(
-                        $"The source '{published.Source}' has already used the id '{published.Id}' for an event with "
-                            + "another type or subject. This one was not stored. Give each event an id of its own."
-                    )
-                );
-            if (earlier is [{ HasData: false } or { Deployment: not null }, ..])
-                return new(
-                    IsDuplicate: true,
-                    [
-                        .. earlier
-                            .Select(one => one.Deployment)
-                            .OfType<string>()
-                            .Distinct()
-                            .Order(StringComparer.Ordinal),
-                    ],
-                    []
-                );
-            long salt = database.Environment.NewAscendingId();
-            (EventRoute Route, long Routing)[] all =
-            [
-                .. subscribers.Rows.SelectMany(one => one.Route(published, salt), (one, route) => (route, one.Routing)),
-            ];
-            if (all.Length > MaxRoutes)
-                return Reject(
-                    new QuotaExceededException(
-                        "MaxEventHandlers",
-                        $"The event has {all.Length:N0} handlers, and the limit is {MaxRoutes:N0}. Delete some of them."
-                    )
-                );
-            if (earlier.Count == 0)
-                Insert(transaction, tenant, identity, published, published.ToByteArray(), now);
-            var routed = new RoutedEvent(tenant, NumberOf(tenant, identity), published, now);
-            foreach ((EventRoute route, long routing) in all)
-                EventRouter.Add(transaction, routed, route, routing);
-            EventRoute[] added = [.. all.Select(one => one.Route)];
-            return new(IsDuplicate: earlier.Count > 0, [.. added.Select(route => route.Deployment).Distinct()], added);
-        }
+        return await appender.CompleteAsync(now);
     }
 
     /// <summary>Deletes the oldest ids of each webhook, and of the other events, that exceed their limits.</summary>

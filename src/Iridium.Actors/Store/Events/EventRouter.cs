@@ -19,6 +19,9 @@ internal sealed record RoutedEvent(long Tenant, SqlText Number, StoredEvent Head
     public long? Import { get; init; }
 }
 
+/// <summary>What the store has given a new row of the inbox.</summary>
+internal sealed record QueuedEvent(long Number, long Position, long Event, DateTimeOffset PublishedAt);
+
 /// <summary>Takes logged events to the inbox, and out of it again. Each row there has a queued run.</summary>
 /// <remarks>
 /// <para>
@@ -84,18 +87,29 @@ internal sealed class EventRouter(SqlDatabase database)
 
     /// <summary>Adds an event's run and its row for one handler. The transaction must hold the tenant's lock.</summary>
     /// <param name="routing">See <see cref="InboxRow.Routing"/>.</param>
-    public static void Add(SqlTransaction transaction, RoutedEvent routed, EventRoute route, long routing)
+    public static SqlQuery<QueuedEvent> Add(
+        SqlTransaction transaction,
+        RoutedEvent routed,
+        EventRoute route,
+        long routing
+    )
     {
         SqlText run = RunTable.Queue(transaction, routed, route);
-        transaction.Add(
+        return transaction.Add(
             $"""
             INSERT INTO iridium_inbox (tenant, key, kind, target, state, due_at, function, deployment, event, run,
                 position, published_at, is_serial, routing, pinned_version, imported_by)
             SELECT tenant, {route.IdempotencyKey}, 'event', program, 'due', {Db.NowPlus(InboxTable.Grace)}, handler,
                 deployment, event, number, COALESCE({routed.Position}, number), started_at, {route.IsSerial},
                 {routing}, {(long?)routed.PinnedVersion}, {routed.Import}
-            FROM iridium_run WHERE {run} ON CONFLICT DO NOTHING
-            """
+            FROM iridium_run WHERE {run} ON CONFLICT DO NOTHING RETURNING number, position, event, published_at
+            """,
+            row => new QueuedEvent(
+                row.Long("number"),
+                row.Long("position"),
+                row.Long("event"),
+                row.Time("published_at")
+            )
         );
     }
 

@@ -48,6 +48,12 @@ internal sealed class RunTable(SqlDatabase database)
     /// <summary>Pruning reads all runs of a program. Keys are hashes, so one run in this many does it.</summary>
     private const int PruneInterval = 256;
 
+    /// <summary>What a list needs from a run <c>r</c>, which is not its packed instance.</summary>
+    private static readonly SqlText Columns = $"""
+        r.number, r.program, r.key, r.cause, r.status, r.started_at, r.ended_at, r.output_start, r.output_end,
+        r.outcome, r.traceback
+        """;
+
     private static readonly SqlText ByInstance = $"iridium_run {Db.Index("iridium_run_instance")}";
 
     /// <summary>A condition on a program <c>p</c>: it has an open failure of an event's run.</summary>
@@ -77,7 +83,8 @@ internal sealed class RunTable(SqlDatabase database)
                 (tenant, deployment, program, key, status, event, handler, call_key, started_at, imported_by, cause)
             VALUES ({routed.Tenant}, {route.Deployment}, {route.Target}, {key}, 'queued', {routed.Number},
                 {route.Function}, {route.IdempotencyKey}, {routed.PublishedAt}, {routed.Import}, {cause.ToByteArray()})
-            ON CONFLICT (tenant, program, key, retry) DO UPDATE SET status = 'queued', ended_at = NULL, outcome = NULL
+            ON CONFLICT (tenant, program, key, retry) DO UPDATE SET status = 'queued', ended_at = NULL, outcome = NULL,
+                call_key = excluded.call_key, packed_instance = NULL
             WHERE excluded.imported_by IS NULL
             """
         );
@@ -113,7 +120,7 @@ internal sealed class RunTable(SqlDatabase database)
             if (run.Status == RunStatus.Retried)
                 Retry(transaction, commit.Program, run.Key, run.Key);
             else
-                transaction.Add(Put(commit.Program, run, retention));
+                transaction.AddIndependent(Put(commit.Program, run, retention));
             if (run.Key % PruneInterval == 0 && run.Cause.Trigger != "Event")
                 Prune(transaction, instance);
         }
@@ -223,7 +230,8 @@ internal sealed class RunTable(SqlDatabase database)
         // The runs of a deleted program's calls are hidden until they are purged.
         return database.QueryAsync(
             $"""
-            SELECT r.* FROM iridium_run r {SqlText.If(query.Events is not null, Db.Index("iridium_run_event"))}
+            SELECT {Columns}
+            FROM iridium_run r {SqlText.If(query.Events is not null, Db.Index("iridium_run_event"))}
             WHERE r.tenant = {TenantTable.IdOf(tenant)} AND {number} <= {query.From ?? long.MaxValue}
                 AND {ImportTable.IsPublished("r")} AND (r.event IS NOT NULL
                     OR (SELECT {CatalogTable.IsVisible} FROM iridium_program p WHERE p.instance = r.instance))

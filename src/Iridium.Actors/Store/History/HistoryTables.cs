@@ -53,7 +53,7 @@ internal static class HistoryTables
         $"SELECT instance, sequence, written_at, checksum, size, pinned_after, data FROM iridium_snapshot";
 
     public static void Insert(SqlTransaction transaction, long instance, PackedEntry entry) =>
-        transaction.Add(
+        transaction.AddIndependent(
             $"""
             {InsertEntry} VALUES ({Owned.TenantOf(
                 instance

@@ -74,6 +74,9 @@ internal sealed record InboxRow(ProgramId Target, string Key, InboxKind Kind, lo
     /// <summary>Whether its next attempt lies in the future.</summary>
     public bool IsEarly { get; init; }
 
+    /// <inheritdoc cref="EventMark.IsFirstAttempt"/>
+    public bool IsFirstAttempt { get; init; }
+
     public string Function { get; init; } = "";
 
     /// <summary>The event, or the arguments of a watch; null if that was too large to be read.</summary>

@@ -81,7 +81,7 @@ internal sealed class InboxTable(SqlDatabase database)
         ProgramId program = commit.Program.Id;
         foreach (AcceptedEvent accepted in commit.AcceptedEvents)
         {
-            SqlStatement deletion = transaction.Add($"DELETE {RowOf(program, accepted)}");
+            SqlStatement deletion = transaction.AddIndependent($"DELETE {RowOf(program, accepted)}");
             if (accepted.IsNew)
                 transaction.Require(deletion);
         }
@@ -114,6 +114,10 @@ internal sealed class InboxTable(SqlDatabase database)
             """
         );
     }
+
+    /// <summary>Finds a row if any event of a tenant waits for room among its programs.</summary>
+    public static SqlStatement FindWaitingForRoom(SqlTransaction transaction, string tenant) =>
+        transaction.CountIndependent($"SELECT 1 {WaitingForRoom(tenant)} LIMIT 1");
 
     /// <summary>Ends the pauses of a tenant's rows, because a change may have removed their obstacles.</summary>
     /// <remarks>It includes the rows that have just become due, whose attempts may have missed the change.</remarks>
@@ -295,13 +299,16 @@ internal sealed class InboxTable(SqlDatabase database)
     /// <summary>Reads the events that wait for room among a tenant's programs, even if they are not due.</summary>
     public Task<IReadOnlyList<DueRow>> ListWaitingForRoomAsync(string tenant, int limit) =>
         database.QueryAsync(
-            $"""
-            SELECT target, key, position, due_at, number FROM iridium_inbox {Db.Index("iridium_inbox_range")}
-            WHERE tenant = {TenantTable.IdOf(tenant)} AND state = 'no_room' AND due_at IS NOT NULL
-            ORDER BY deployment, due_at LIMIT {limit}
-            """,
+            $"SELECT target, key, position, due_at, number {WaitingForRoom(tenant)} LIMIT {limit}",
             row => ReadDue(row, tenant)
         );
+
+    private static SqlText WaitingForRoom(string tenant) =>
+        $"""
+            FROM iridium_inbox {Db.Index("iridium_inbox_range")}
+            WHERE tenant = {TenantTable.IdOf(tenant)} AND state = 'no_room' AND due_at IS NOT NULL
+            ORDER BY deployment, due_at
+            """;
 
     private static SqlText IsDue(TimeSpan? window, TimeSpan ahead, bool withHealth) =>
         $"""

@@ -90,8 +90,8 @@ internal sealed class Notices(SqlDatabase database)
         transaction.Add($"{Wake(TenantTable.IdOf(callee.Tenant), callee.Name)} AND kind = 'result'");
 
     /// <summary>Makes everything due that waits for a program.</summary>
-    public static void AnnounceEnd(SqlTransaction transaction, SqlText tenant, string ended) =>
-        transaction.Add(Wake(tenant, ended));
+    public static SqlStatement AnnounceEnd(SqlTransaction transaction, SqlText tenant, string ended) =>
+        transaction.AddIndependent(Wake(tenant, ended));
 
     /// <summary>Wakes the notices of resumed programs, also those that await one which was not imported.</summary>
     /// <param name="isResumed">A condition on a program <c>p</c>.</param>

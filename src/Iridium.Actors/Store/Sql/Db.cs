@@ -42,6 +42,10 @@ internal static class Db
     /// </summary>
     public static SqlText Unindexed(string column) => $"{{unindexed {SqlText.Raw(column)}}}";
 
+    /// <summary>Returns <c>IN</c> with an array whose length the planner does not see.</summary>
+    /// <remarks>Otherwise a short array always looks cheaper than the saved plan, and is planned each time.</remarks>
+    public static SqlText InFew(long[] values) => $"{{in_few {values}}}";
+
     /// <summary>Has SQLite search a table by an index.</summary>
     public static SqlText Index(string name) => $"{{index {SqlText.Raw(name)}}}";
 

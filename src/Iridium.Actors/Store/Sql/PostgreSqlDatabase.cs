@@ -88,7 +88,7 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
             if (!connection.ProcessID.Equals(await command.ExecuteScalarAsync(timeout.Token).ConfigureAwait(false)))
                 return;
         }
-        _settings.MaxAutoPrepare = 128;
+        _settings.MaxAutoPrepare = 256;
         _settings.AutoPrepareMinUsages = 2;
         ReplacePool(_source);
     }

@@ -35,10 +35,6 @@ internal sealed class PostgreSqlTransaction(
     /// <summary>The slowest transfer of arguments that is not mistaken for silence.</summary>
     private const int MinBytesPerMillisecond = 500;
 
-    // SQL has no statement that raises an error, but this cast fails with a text that explains it in the server's log.
-    private const string RequireOneRow =
-        "SELECT CAST(CASE COUNT(*) WHEN 1 THEN '1' ELSE 'Iridium has fenced a write' END AS INTEGER) FROM required";
-
     /// <summary>How often a round trip without a reply asks whether the server works on it.</summary>
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1.25);
 
@@ -55,7 +51,7 @@ internal sealed class PostgreSqlTransaction(
 
     private readonly CancellationTokenSource _abandoned = new();
     private readonly int _marker = Random.Shared.Next();
-    private readonly List<SqlStatement> _pending = [];
+    private readonly List<PostgreSqlCommand> _pending = [];
     private readonly HashSet<SqlStatement> _required = [];
     private Task _roundTrip = Task.CompletedTask;
     private int _rowsRead;
@@ -64,12 +60,13 @@ internal sealed class PostgreSqlTransaction(
     private bool _isCommitting;
     private bool _isSilent;
     private bool _avoidsWaiting;
+    private bool _keepsPlans;
 
     /// <summary>Adds the first statements. It must precede all other calls.</summary>
     public void Begin()
     {
         Add($"BEGIN ISOLATION LEVEL {SqlText.Raw(isWrite ? "READ COMMITTED" : "REPEATABLE READ READ ONLY")}");
-        Enqueue(LocalSettings(lockTimeout: "1s"));
+        Enqueue(LocalSettings());
         if (_marker % ReplanInterval == 0)
             Add($"DISCARD PLANS");
     }
@@ -99,7 +96,7 @@ internal sealed class PostgreSqlTransaction(
         if (name == AdvisoryLock.Schema)
             Add($"SELECT pg_advisory_xact_lock({LockSpace:literal}, hashtext(current_schema()))", _ => true);
         else
-            LockKey((int)name);
+            Add(LockOf((int)name), _ => true);
     }
 
     public override void Share(AdvisoryLock name) =>
@@ -107,15 +104,20 @@ internal sealed class PostgreSqlTransaction(
 
     /// <remarks>Names with the same hash share a lock, which costs only time. Only their keys are negative.</remarks>
     public override void Lock(AdvisoryLock kind, string name) =>
-        LockKey(int.MinValue | (int)XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(name), (int)kind));
+        CountIndependent(LockOf(int.MinValue | (int)XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(name), (int)kind)));
 
     public override void Require(SqlStatement statement) => _required.Add(statement);
 
     public override void AvoidWaiting()
     {
         _avoidsWaiting = true;
-        if (!_hasReply)
-            _pending[SettingsStatement] = LocalSettings(lockTimeout: "100ms");
+        RenewSettings();
+    }
+
+    public override void KeepPlans()
+    {
+        _keepsPlans = true;
+        RenewSettings();
     }
 
     public ValueTask CommitAsync()
@@ -144,24 +146,26 @@ internal sealed class PostgreSqlTransaction(
             _ = RollBackAsync();
     }
 
-    protected override void Enqueue(SqlStatement statement) => _pending.Add(statement);
-
-    private static string Translate(SqlTemplate template, bool isRequired)
+    protected override void Enqueue(SqlStatement statement)
     {
-        string sql = template.PostgreSql ??= SqlDialect.PostgreSql.Translate(template.ToString());
-        if (!isRequired)
-            return sql;
-        string returning = sql.StartsWith("SELECT", StringComparison.Ordinal) ? "" : " RETURNING 1";
-        return template.RequiredPostgreSql ??= $"WITH required AS ({sql}{returning}) {RequireOneRow}";
+        if (_pending is not [.., var last] || !last.TryAdd(statement))
+            _pending.Add(new PostgreSqlCommand(statement, _required));
+    }
+
+    private void RenewSettings()
+    {
+        if (!_hasReply)
+            _pending[SettingsStatement] = new(LocalSettings(), _required);
     }
 
     // A node that freezes within a transaction must not keep its locks. Every query has an index, and a plan that was
     // cached while a table was small must not scan it later.
-    private SqlQuery<bool> LocalSettings(string lockTimeout) =>
+    private SqlQuery<bool> LocalSettings() =>
         new(
             $"""
             SELECT set_config('search_path', COALESCE({searchPath}, current_setting('search_path')), true),
-                set_config('lock_timeout', {lockTimeout}, true),
+                set_config('lock_timeout', {(_avoidsWaiting ? "100ms" : "1s")}, true),
+                set_config('plan_cache_mode', {(_keepsPlans ? "force_generic_plan" : "auto")}, true),
                 set_config('idle_in_transaction_session_timeout', '5000', true),
                 set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true),
                 pg_advisory_xact_lock_shared({MarkerSpace:literal}, CAST({_marker} AS INTEGER))
@@ -169,8 +173,7 @@ internal sealed class PostgreSqlTransaction(
             _ => true
         );
 
-    private void LockKey(int key) =>
-        Add($"SELECT pg_advisory_xact_lock({StoreSpace}, CAST({key} AS INTEGER))", _ => true);
+    private static SqlText LockOf(int key) => $"SELECT pg_advisory_xact_lock({StoreSpace}, CAST({key} AS INTEGER))";
 
     /// <summary>
     /// Waits as long as the server works on the round trip, or cannot be reached by a new connection either. A reply
@@ -204,11 +207,13 @@ internal sealed class PostgreSqlTransaction(
         using NpgsqlBatch batch = connection.CreateBatch();
         List<SqlValue> arguments = [];
         _sentBytes = 0;
-        foreach (SqlStatement statement in _pending)
+        foreach (PostgreSqlCommand pending in _pending)
         {
-            var command = new NpgsqlBatchCommand(Translate(statement.Sql.Template, _required.Contains(statement)));
+            var command = new NpgsqlBatchCommand(pending.Text);
             arguments.Clear();
-            foreach (SqlValue argument in statement.Sql.CopyArgumentsTo(arguments))
+            foreach (SqlStatement statement in pending.Statements)
+                statement.Sql.CopyArgumentsTo(arguments);
+            foreach (SqlValue argument in arguments)
             {
                 command.Parameters.Add(ToParameter(argument));
                 _sentBytes += argument.Bytes.Length;
@@ -225,8 +230,8 @@ internal sealed class PostgreSqlTransaction(
         }
         for (int i = 0; i < _pending.Count; i++)
         {
-            _pending[i].IsConfirmed = _required.Contains(_pending[i]);
-            _pending[i].Changes = _pending[i].IsConfirmed ? 1 : batch.BatchCommands[i].RecordsAffected;
+            if (!_pending[i].IsCounted)
+                _pending[i].Statements[0].Changes = batch.BatchCommands[i].RecordsAffected;
         }
     }
 
@@ -237,14 +242,16 @@ internal sealed class PostgreSqlTransaction(
         {
             _hasReply = true;
             var row = new Row(reader);
-            foreach (SqlStatement statement in _pending)
+            foreach (PostgreSqlCommand command in _pending)
             {
-                bool isRequired = _required.Contains(statement);
-                if (!statement.ReturnsRows && !isRequired)
+                if (!command.IsCounted && !command.Statements[0].ReturnsRows)
                     continue;
-                while (!isRequired && await reader.ReadAsync(_abandoned.Token).ConfigureAwait(false))
+                while (await reader.ReadAsync(_abandoned.Token).ConfigureAwait(false))
                 {
-                    statement.Read(row);
+                    if (command.IsCounted)
+                        ReadCounts(reader, command.Statements);
+                    else
+                        command.Statements[0].Read(row);
                     _rowsRead++;
                 }
                 await reader.NextResultAsync(_abandoned.Token).ConfigureAwait(false);
@@ -252,18 +259,25 @@ internal sealed class PostgreSqlTransaction(
         }
     }
 
+    private static void ReadCounts(NpgsqlDataReader reader, List<SqlStatement> statements)
+    {
+        for (int column = 0; column < statements.Count; column++)
+        {
+            statements[column].IsCounted = true;
+            statements[column].Changes = (int)reader.GetInt64(column);
+        }
+    }
+
     private SqlConflictException? ConflictOf(PostgresException error, NpgsqlBatch batch)
     {
-        SqlStatement? failed = error.BatchCommand is { } command
+        PostgreSqlCommand? failed = error.BatchCommand is { } command
             ? _pending.ElementAtOrDefault(batch.BatchCommands.IndexOf(command))
             : null;
         if (_avoidsWaiting && IsBlocked(error))
-            return new SqlConflictException(failed, isBlocked: true);
-        bool isUnmet =
-            error.SqlState == PostgresErrorCodes.InvalidTextRepresentation
-            && failed is not null
-            && _required.Contains(failed);
-        return isUnmet ? new SqlConflictException(failed, isBlocked: false) : null;
+            return new SqlConflictException(failed?.Statements[0], isBlocked: true);
+        return error.SqlState == PostgresErrorCodes.InvalidTextRepresentation && failed?.FirstRequired is { } unmet
+            ? new SqlConflictException(unmet, isBlocked: false)
+            : null;
     }
 
     private async Task RollBackAsync()

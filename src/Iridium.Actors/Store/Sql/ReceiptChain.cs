@@ -95,7 +95,7 @@ internal sealed class ReceiptChain
                 $"""
                 INSERT INTO iridium_receipt (id, written_at) SELECT {Id}, {Db.Now} FROM iridium_store
                 WHERE generation = {Generation} AND (SELECT COUNT(*) FROM iridium_receipt
-                    WHERE id IN {Predecessors}) = {Predecessors.Length}
+                    WHERE id {Db.InFew(Predecessors)}) = {Predecessors.Length}
                 """
             );
             transaction.Subject = null;

@@ -18,6 +18,7 @@ internal sealed partial class SqlDialect
         ("exclusive", "", "FOR UPDATE"),
         ("if_concurrent", "", "@"),
         ("in", "IN (SELECT value FROM json_each(@))", "= ANY(@)"),
+        ("in_few", "IN (SELECT value FROM json_each(@))", "= ANY(CAST((SELECT @) AS BIGINT[]))"),
         ("index", "INDEXED BY @", ""),
         ("by_key", "NOT INDEXED", ""),
         ("rows", "rowid IN (SELECT rowid @)", "ctid = ANY(ARRAY(SELECT ctid @))"),

@@ -20,6 +20,8 @@ internal sealed class SqlTemplate
     /// <summary>The latest result of <see cref="Then"/>. Most templates have only one, so this saves hashing.</summary>
     private SqlTemplate? _next;
 
+    private bool? _isSelect;
+
     private SqlTemplate(SqlTemplate? start, object? last) => (_start, _last) = (start, last);
 
     public static SqlTemplate Empty { get; } = new(null, null);
@@ -33,11 +35,11 @@ internal sealed class SqlTemplate
     /// <summary>The position of each column of the result, by name. It is null until a row has been read.</summary>
     public Dictionary<string, int>? Columns { get; set; }
 
+    /// <summary>Whether it is a query that changes nothing.</summary>
+    public bool IsSelect => _isSelect ??= ToString().StartsWith("SELECT", StringComparison.Ordinal);
+
     /// <summary>The statement in PostgreSQL's dialect. It is null until it has been sent.</summary>
     public string? PostgreSql { get; set; }
-
-    /// <summary>The same, for a statement that must affect one row.</summary>
-    public string? RequiredPostgreSql { get; set; }
 
     /// <param name="next">A string or a template.</param>
     public SqlTemplate Then(object next)

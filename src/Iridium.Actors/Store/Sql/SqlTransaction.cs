@@ -21,6 +21,20 @@ internal abstract class SqlTransaction
     /// <summary>Adds a statement that returns no rows.</summary>
     public SqlStatement Add(SqlText sql) => Submit(new SqlStatement(sql));
 
+    /// <summary>
+    /// Adds a statement of which only <see cref="SqlStatement.Count"/> is needed. The database may run it in the
+    /// snapshot of the independent statements that directly precede it and have its <see cref="Subject"/>.
+    /// </summary>
+    /// <remarks>
+    /// So it must not read or change a row that one of those changes, or that it could see only after they have waited
+    /// for a lock. A check of a limit after its lock, for example, would miss the commit for which it has waited.
+    /// </remarks>
+    public SqlStatement AddIndependent(SqlText sql) => Submit(new SqlStatement(sql) { IsIndependent = true });
+
+    /// <summary>Like <see cref="AddIndependent"/>, for a query whose rows are counted.</summary>
+    public SqlStatement CountIndependent(SqlText sql) =>
+        Submit(new SqlQuery<bool>(sql, _ => true) { IsIndependent = true });
+
     /// <summary>Adds a query.</summary>
     public SqlQuery<T> Add<T>(SqlText sql, Func<SqlRow, T> map) => Submit(new SqlQuery<T>(sql, map));
 
@@ -73,6 +87,12 @@ internal abstract class SqlTransaction
     /// </summary>
     public virtual void AvoidWaiting() { }
 
+    /// <summary>
+    /// Says that all statements find their rows by keys, so no argument is a reason to plan one again. It must be
+    /// called before the first round trip.
+    /// </summary>
+    public virtual void KeepPlans() { }
+
     /// <summary>Lets a transaction that deletes data use the space that is reserved for it on a full disk.</summary>
     public virtual void AllowReserve() { }
 
@@ -110,8 +130,11 @@ internal class SqlStatement(SqlText sql)
     /// <summary>The number of rows that it inserted, updated or deleted.</summary>
     public int Changes { get; set; }
 
-    /// <summary>Whether the database has confirmed that it had exactly one row, instead of returning that.</summary>
-    public bool IsConfirmed { get; set; }
+    /// <summary>Whether the database has put the number of its rows into <see cref="Changes"/> instead.</summary>
+    public bool IsCounted { get; set; }
+
+    /// <inheritdoc cref="SqlTransaction.AddIndependent"/>
+    public bool IsIndependent { get; init; }
 
     /// <inheritdoc cref="SqlTransaction.Subject"/>
     public object? Subject { get; set; }
@@ -129,7 +152,7 @@ internal sealed class SqlQuery<T>(SqlText sql, Func<SqlRow, T> map) : SqlStateme
 {
     public List<T> Rows { get; } = [];
 
-    public override int Count => IsConfirmed ? 1 : Rows.Count;
+    public override int Count => IsCounted ? Changes : Rows.Count;
 
     public override bool ReturnsRows => true;
 

@@ -31,7 +31,8 @@ internal sealed partial record StoreTable(string Name, string Size)
 
     private const string RunsOfEvent = """
         (SELECT COALESCE(SUM(300 + 4 * length(u.program) + length(u.cause)
-            + COALESCE(length(u.outcome), 0) + COALESCE(length(u.traceback), 0)), 0)
+            + COALESCE(length(u.outcome), 0) + COALESCE(length(u.traceback), 0)
+            + COALESCE(length(u.packed_instance), 0)), 0)
         FROM iridium_run u WHERE u.tenant = @tenant AND u.event = @number)
         """;
 

@@ -644,6 +644,8 @@ CREATE TABLE iridium_run (
     cause BYTEA NOT NULL,                   -- A RunCause of journal.proto.
     outcome BYTEA,                          -- Its result, its error, or why it has never started.
     traceback BYTEA,
+    packed_version BIGINT,                  -- The version on which the packed instance has run.
+    packed_instance BYTEA,                  -- What is left of the event's own instance. See PackedInstanceTable.
     PRIMARY KEY (tenant, number),
     UNIQUE (tenant, program, key, retry)
 );

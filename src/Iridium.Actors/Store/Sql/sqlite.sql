@@ -646,6 +646,8 @@ CREATE TABLE iridium_run (
     cause BLOB NOT NULL,                    -- A RunCause of journal.proto.
     outcome BLOB,                           -- Its result, its error, or why it has never started.
     traceback BLOB,
+    packed_version INTEGER,                 -- The version on which the packed instance has run.
+    packed_instance BLOB,                   -- What is left of the event's own instance. See PackedInstanceTable.
     UNIQUE (tenant, number),
     UNIQUE (tenant, program, key, retry)
 );

@@ -24,6 +24,8 @@ internal sealed record Revisions(long Latest, long Since, ImmutableDictionary<st
     /// <summary>Beyond this number a node forgets the names, and reads each tenant that it uses once more.</summary>
     private const int MaxTenants = 100_000;
 
+    public static readonly SqlText Current = $"(SELECT revision FROM iridium_store)";
+
     public static Revisions None { get; } = new(0, 0, ImmutableDictionary<string, long>.Empty);
 
     /// <summary>Records a change. The store's row stays locked, so revisions are committed in their order.</summary>
@@ -44,6 +46,13 @@ internal sealed record Revisions(long Latest, long Since, ImmutableDictionary<st
         );
         return update;
     }
+
+    /// <summary>Returns the condition that the log shows no change of a tenant after a revision.</summary>
+    public static SqlText IsUnchanged(string tenant, long? since) =>
+        $"""
+            COALESCE({Current} - {since} BETWEEN 0 AND {MaxLogged:literal}
+                AND NOT EXISTS (SELECT 1 FROM iridium_revision WHERE revision > {since} AND tenant = {tenant}), FALSE)
+            """;
 
     /// <summary>Returns a number that differs from an earlier one if the tenant has changed in between.</summary>
     public long Of(string tenant) => Changes.GetValueOrDefault(tenant, Since);

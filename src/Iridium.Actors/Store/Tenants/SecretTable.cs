@@ -10,7 +10,7 @@ namespace Iridium.Actors.Store;
 internal sealed class SecretTable(SqlDatabase database)
 {
     /// <summary>Bounds the rows that one tenant adds to a list of secrets and to a key rotation.</summary>
-    private const int MaxSecrets = 1000;
+    public const int MaxSecrets = 1000;
 
     /// <summary>Each response of a host is searched for all of its secrets.</summary>
     private const int MaxSecretsOfHost = 100;
@@ -83,7 +83,7 @@ internal sealed class SecretTable(SqlDatabase database)
                 $"SELECT id FROM iridium_tenant WHERE id = {tenant} AND isolation LIKE 'shared:%'"
             );
             Put(transaction, tenant, secret);
-            string host = secret.Host.Split(':')[0].ToLowerInvariant();
+            string host = NameOf(secret.Host);
             SqlStatement ofHost = transaction.Add<long>(
                 $"""
                 SELECT 1 FROM iridium_secret s WHERE s.tenant = {tenant} AND {IsOfHost(host)}
@@ -104,6 +104,8 @@ internal sealed class SecretTable(SqlDatabase database)
                     $"Tenant {secret.Tenant} has {MaxSecretsOfHost} other secrets for that host, which is the limit. "
                         + "Delete one first."
                 );
+            // Nodes remember which hosts have no secrets.
+            Revisions.Advance(transaction, secret.Tenant);
             return true;
         });
 
@@ -113,6 +115,13 @@ internal sealed class SecretTable(SqlDatabase database)
     /// <param name="host">A name in lower case, without a port.</param>
     public Task<IReadOnlyList<StoredSecret>> ListOfHostAsync(string tenant, string host) =>
         database.QueryAsync($"{Select} WHERE t.name = {tenant} AND {IsOfHost(host)}", Read);
+
+    /// <summary>Lists the hosts that have secrets, as <see cref="ListOfHostAsync"/> takes them.</summary>
+    public Task<IReadOnlyList<string>> ListHostsAsync(string tenant) =>
+        database.QueryAsync(
+            $"SELECT DISTINCT host FROM iridium_secret WHERE tenant = {TenantTable.IdOf(tenant)}",
+            row => NameOf(row.Text("host"))
+        );
 
     public Task<IReadOnlyList<StoredSecret>> ListEncryptedAsync(string tenant) =>
         database.QueryAsync($"{Select} WHERE t.name = {tenant} ORDER BY s.name", Read);
@@ -208,6 +217,8 @@ internal sealed class SecretTable(SqlDatabase database)
             WHERE tenant = {TenantTable.IdOf(old.Tenant)} AND name = {old.Name} AND ciphertext = {old.Ciphertext}
             """
         );
+
+    private static string NameOf(string host) => host.Split(':')[0].ToLowerInvariant();
 
     private static ValueTask<long> CountAsync(SqlTransaction transaction, long tenant) =>
         transaction.FindAsync<long>($"SELECT COUNT(*) FROM iridium_secret WHERE tenant = {tenant}");

@@ -157,7 +157,7 @@ internal sealed class TenantTable(SqlDatabase database)
     /// <remarks>It takes a row that no other transaction holds, or else a new slot.</remarks>
     /// <param name="tenant">A condition on the tenant's row.</param>
     public static void AddUsage(SqlTransaction transaction, SqlText tenant, TenantUsage usage) =>
-        transaction.Add(
+        transaction.AddIndependent(
             $"""
             INSERT INTO iridium_usage (tenant, slot, programs, calls, fuel)
             SELECT id, COALESCE((SELECT u.slot {OfTenant} LIMIT 1 {Db.SkipLocked}), {Random.Shared.NextInt64()}),

@@ -22,7 +22,12 @@ internal sealed record PortableRun(
     long Retry,
     bool HasInstance,
     ProgramRun Run
-);
+)
+{
+    public PackedInstance? Packed { get; init; }
+
+    public long? PackedVersion { get; init; }
+}
 
 internal sealed record ExportedRun(long Number, PortableRun Run);
 
@@ -83,6 +88,10 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? d
                     row.LongOrNull("instance") is not null,
                     RunTable.Read(row)
                 )
+                {
+                    Packed = PackedInstance.FromStored(row.BytesOrNull("packed_instance")),
+                    PackedVersion = row.LongOrNull("packed_version"),
+                }
             )
         );
 

@@ -78,6 +78,8 @@ internal sealed class EventImport(SqlDatabase database, long tenant, long import
     {
         (EventIdentity identity, ProgramId program, string handler, long retry, bool hasInstance, ProgramRun run) =
             portable;
+        // Caches know a history by its instance, so an archive must not choose that of another program.
+        portable.Packed?.Instance = database.Environment.NewAscendingId();
         SqlText instance = $"""
             (SELECT p.instance FROM iridium_program p
                 WHERE p.tenant = {tenant} AND p.name = {program.Name} AND p.imported_by = {import} AND {hasInstance})
@@ -85,10 +87,12 @@ internal sealed class EventImport(SqlDatabase database, long tenant, long import
         transaction.Add(
             $"""
             INSERT INTO iridium_run (tenant, deployment, program, key, retry, status, instance, event, handler,
-                started_at, ended_at, imported_by, output_start, output_end, cause, outcome, traceback)
+                started_at, ended_at, imported_by, output_start, output_end, cause, outcome, traceback,
+                packed_version, packed_instance)
             SELECT tenant, {program.Deployment}, {program.Name}, {run.Key}, {retry}, {run.Status}, {instance}, number,
                 {handler}, {run.StartedAt}, {run.EndedAt}, {import}, {run.OutputStart}, {run.OutputEnd},
-                {run.Cause.ToByteArray()}, {run.Outcome:encoded}, {run.Traceback:encoded}
+                {run.Cause.ToByteArray()}, {run.Outcome:encoded}, {run.Traceback:encoded},
+                {portable.PackedVersion}, {portable.Packed?.ToStored()}
             FROM iridium_event WHERE {Is(identity)} AND content_hash = {identity.ContentHash} AND data IS NOT NULL
             ON CONFLICT DO NOTHING
             """
@@ -157,7 +161,7 @@ internal sealed class EventImport(SqlDatabase database, long tenant, long import
         transaction.Add(
             $"""
             UPDATE iridium_run SET status = 'queued', ended_at = NULL, outcome = NULL, instance = NULL,
-                call_key = n.key
+                call_key = n.key, packed_instance = NULL
             FROM iridium_inbox n WHERE n.tenant = {tenant} AND n.imported_by = {import}
                 AND iridium_run.tenant = n.tenant AND iridium_run.number = n.run AND iridium_run.status <> 'queued'
             """

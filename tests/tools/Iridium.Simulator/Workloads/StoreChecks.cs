@@ -14,6 +14,14 @@ internal sealed class StoreChecks(Simulation world, Clients clients)
 
     private const string Tombstones = "SELECT COUNT(*) FROM iridium_tombstone";
 
+    private const string Leftovers = """
+        SELECT (SELECT COUNT(*) FROM iridium_run r JOIN iridium_program p ON p.tenant = r.tenant AND p.name = r.program
+                WHERE r.packed_instance IS NOT NULL)
+            + (SELECT COUNT(*) FROM (
+                SELECT instance FROM iridium_journal UNION SELECT instance FROM iridium_snapshot
+                UNION SELECT instance FROM iridium_output UNION SELECT instance FROM iridium_call
+                EXCEPT SELECT instance FROM iridium_program EXCEPT SELECT instance FROM iridium_tombstone))
+        """;
     private const string Nodes = "SELECT COUNT(*) FROM iridium_node WHERE is_removed = FALSE";
 
     public async Task RunAsync()
@@ -24,6 +32,7 @@ internal sealed class StoreChecks(Simulation world, Clients clients)
         await world.UntilAsync("all watches are delivered", () => store.Read(DueWatches) == 0);
         await world.UntilAsync("the data of deleted programs is gone", () => store.Read(Tombstones) == 0);
         await world.UntilAsync("the rows of ended nodes are gone", () => store.Read(Nodes) == world.Nodes.Count);
+        world.Log.Check(store.Read(Leftovers) == 0, null, "A packed instance has no other rows, but one has.");
         StoreVerification verified = await clients.RetryAsync(null, "store verify", node =>
             node.Cluster.VerifyStoreAsync()
         );
