@@ -71,6 +71,29 @@ public sealed class HealthEventTests : EventTest
         Assert.Equal("sync failing recovered", await SweepAsync());
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData(", per='subject'")]
+    public async Task Top_level_code_is_failing_while_events_wait_for_it(string form)
+    {
+        string source = $"@on('go'{form})\ndef go(event): pass\ndef ping(): pass\n";
+        await Client.DeployAsync("app", new($"{Prelude}{source}1 // 0", "app.py"), new() { SkipPlan = true });
+        await Assert.ThrowsAsync<Palladium.UncaughtException>(() => Client.GetProgram("app", "c").Call("ping"));
+        Assert.Empty(await SweepAsync());
+
+        await PublishAsync("go", subject: "a");
+        await Until(async () => await SweepAsync() == "go failing");
+        await PublishAsync("go", subject: "b");
+        // Each attempt replaces the instance that has failed, which is no recovery.
+        await Until(() => Database.Count("iridium_inbox WHERE attempts > 1") == 2);
+        await Client.DiscardEventsAsync(new() { Deployment = "app", Subject = "a" });
+        Assert.Equal("go failing go", await SweepAsync());
+
+        await DeployAsync("app", source);
+        await RunsAsync(RunStatus.Succeeded, 1);
+        Assert.Equal("go failing go recovered", await SweepAsync());
+    }
+
     [Fact]
     public async Task A_group_with_an_open_failure_does_not_expire()
     {

@@ -164,6 +164,8 @@ internal sealed class FailureInbox(SqlDatabase database)
                 WHERE {isGroup} AND {Db.Unindexed("health")} = 'closed'
                 """
             );
+        else if (last.Deployment is not "")
+            HealthSweep.OpenIfEventWaits(transaction, isGroup, [.. entries.Select(entry => entry.Instance)]);
     }
 
     private static Entry ReadEntry(SqlRow row) =>

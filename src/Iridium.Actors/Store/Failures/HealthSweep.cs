@@ -15,6 +15,10 @@ namespace Iridium.Actors.Store;
 /// Dismissals, retries, ends and deletions all close failures, and none of them tells the group. It remembers one open
 /// failure instead, so a pass reads one program for each announced group, however many have failed.
 /// </para>
+/// <para>
+/// A failure of top-level code is open while an event waits for that code. Each attempt replaces the instance, so the
+/// group remembers the event. It would otherwise recover and fail again with each attempt.
+/// </para>
 /// </remarks>
 internal sealed class HealthSweep(ProgramStore store, ILogger logger)
 {
@@ -27,12 +31,30 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
     /// <summary>The condition that the failure which a group <c>f</c> remembers has been closed.</summary>
     private static readonly SqlText MayBeClosed = $"""
         (SELECT 1 FROM iridium_program p WHERE p.instance = f.open_instance AND {IsOpen($"f.open_ordinal")}) IS NULL
+            AND (SELECT 1 FROM iridium_run r {Db.Index("iridium_run_event")}
+                WHERE r.tenant = f.tenant AND r.event = f.open_event AND {Db.Unindexed("r.deployment")} = f.deployment
+                    AND {Db.Unindexed("r.status")} = 'queued' LIMIT 1) IS NULL
+        """;
+
+    /// <summary>The first event that waits for a program <c>p</c> whose top-level code has failed, or null.</summary>
+    private static readonly SqlText StrandedEvent = $"""
+        CASE WHEN p.status = 'failed' AND p.ended_at IS NOT NULL THEN (
+            SELECT n.event FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
+            WHERE n.tenant = p.tenant AND n.target = p.name AND n.kind = 'event' ORDER BY n.position LIMIT 1) END
         """;
 
     /// <param name="Kind"><c>ungrouped</c>, <c>full</c>, or the health of a group.</param>
     private sealed record Work(string Kind, long Tenant, long? Number);
 
-    private sealed record Group(string Id, string Deployment, string Health, byte[] Type, byte[] Place, long Depth);
+    private sealed record Group(
+        string Id,
+        string Deployment,
+        string Health,
+        byte[] Type,
+        byte[] Place,
+        long Depth,
+        long? OpenEvent
+    );
 
     private sealed record Member(long Instance, long Ordinal);
 
@@ -79,6 +101,18 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
             p.dismissed_failures < {ordinal} AND {ordinal} <= p.unobserved_failures
                 AND (p.ended_at IS NULL OR {RunTable.HasFailedEvent})
             """;
+
+    /// <summary>Opens a group if an event waits for the top-level code of one of its new programs.</summary>
+    public static void OpenIfEventWaits(SqlTransaction transaction, SqlText isGroup, long[] instances)
+    {
+        SqlText stranded = $"(SELECT MAX({StrandedEvent}) FROM iridium_program p WHERE p.instance IN {instances})";
+        transaction.Add(
+            $"""
+            UPDATE iridium_failure SET health = 'opened', open_event = {stranded}, depth = 0
+            WHERE {isGroup} AND {Db.Unindexed("health")} = 'closed' AND {stranded} IS NOT NULL
+            """
+        );
+    }
 
     private SqlText IsNearlyFull(DateTimeOffset now) =>
         $"""
@@ -153,7 +187,7 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
         SqlText isGroup = $"tenant = {tenant} AND number = {number}";
         Group? group = await transaction.FindAsync<Group>(
             $"""
-            SELECT id, deployment, health, type, place, depth FROM iridium_failure
+            SELECT id, deployment, health, type, place, depth, open_event FROM iridium_failure
             WHERE {isGroup} AND health <> 'closed'
             """
         );
@@ -161,14 +195,20 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
             return (false, null);
         if (group.Health == "opened")
         {
-            Set($"health = 'announced'");
+            int depth = await FindDepthAsync(transaction, tenant, group);
+            Set($"health = 'announced', depth = {depth}");
             SourceLocation place = StoredStatus.ReadPlace(group.Place) ?? SourceLocation.Unknown;
             string type = ColumnCodec.DecodeText(group.Type);
-            return (true, HealthEvents.Failing(group.Deployment, group.Id, type, place, (int)group.Depth));
+            return (true, HealthEvents.Failing(group.Deployment, group.Id, type, place, depth));
         }
         if (await FindOpenAsync(transaction, tenant, group.Id) is { } other)
         {
             Set($"open_instance = {other.Instance}, open_ordinal = {other.Ordinal}");
+            return (true, null);
+        }
+        if (await FindStrandedAsync(transaction, tenant, group.Id) is { } stranded)
+        {
+            Set($"open_event = {stranded}");
             return (true, null);
         }
         // This is read last, so it sees each failure that was committed before the group's last one was closed.
@@ -178,7 +218,7 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
             """;
         if (await transaction.FindAsync<bool>(ungrouped))
             return (false, null);
-        Set($"health = 'closed', open_instance = NULL, open_ordinal = NULL, depth = NULL");
+        Set($"health = 'closed', open_instance = NULL, open_ordinal = NULL, open_event = NULL, depth = NULL");
         bool isFailing = await transaction.FindAsync<bool>(
             $"""
             SELECT 1 FROM iridium_failure
@@ -189,6 +229,27 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
 
         void Set(SqlText columns) => transaction.Add($"UPDATE iridium_failure SET {columns} WHERE {isGroup}");
     }
+
+    /// <remarks>Top-level code is as deep as a handler, or two scripts could alert each other for ever.</remarks>
+    private static async ValueTask<int> FindDepthAsync(SqlTransaction transaction, long tenant, Group group)
+    {
+        if (group.OpenEvent is not { } number)
+            return (int)group.Depth;
+        byte[]? whole = await transaction.FindAsync<byte[]>(
+            $"SELECT data FROM iridium_event WHERE tenant = {tenant} AND number = {number}"
+        );
+        return StoredEvent.Parser.ParseFrom(whole ?? []).Depth + 1;
+    }
+
+    private static ValueTask<long?> FindStrandedAsync(SqlTransaction transaction, long tenant, string group) =>
+        transaction.FindAsync<long?>(
+            $"""
+            SELECT {StrandedEvent} FROM iridium_label l {Db.Index("iridium_label_term")} CROSS JOIN iridium_program p
+            WHERE {LabelTable.IsInGroup(group)} AND l.tenant = {tenant}
+                AND p.instance = l.instance AND {StrandedEvent} IS NOT NULL
+            LIMIT 1
+            """
+        );
 
     /// <remarks>A batch works in the order of names, so the last one stays open longest.</remarks>
     private static ValueTask<Member?> FindOpenAsync(SqlTransaction transaction, long tenant, string group) =>

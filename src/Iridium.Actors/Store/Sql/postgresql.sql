@@ -505,6 +505,7 @@ CREATE TABLE iridium_failure (
     health TEXT NOT NULL DEFAULT 'closed' CHECK (health IN ('closed', 'opened', 'announced')), -- See HealthSweep.
     open_instance BIGINT,                   -- These two name one of its open failures.
     open_ordinal BIGINT,                    -- While that stays open, no other is looked for.
+    open_event BIGINT,                      -- In their place, an event that waits because top-level code has failed.
     depth BIGINT,                           -- That of the failure which has opened it.
     program TEXT COLLATE "C" NOT NULL,      -- That of the last failure, as is the message.
     type BYTEA NOT NULL,

@@ -507,6 +507,7 @@ CREATE TABLE iridium_failure (
     health TEXT NOT NULL DEFAULT 'closed' CHECK (health IN ('closed', 'opened', 'announced')), -- See HealthSweep.
     open_instance INTEGER,                  -- These two name one of its open failures.
     open_ordinal INTEGER,                   -- While that stays open, no other is looked for.
+    open_event INTEGER,                     -- In their place, an event that waits because top-level code has failed.
     depth INTEGER,                          -- That of the failure which has opened it.
     program TEXT NOT NULL,                  -- That of the last failure, as is the message.
     type BLOB NOT NULL,
