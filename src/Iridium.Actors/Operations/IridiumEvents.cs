@@ -151,8 +151,6 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         await store.Database.ReadAsync(read => PauseTable.RequireNoTransferAsync(read, tenant)).ConfigureAwait(false);
         var eraser = new SubjectEraser(store.Database, tenant, subject);
-        if (await eraser.FindSurplusAsync().WaitAsync(cancellationToken).ConfigureAwait(false) is { } surplus)
-            await CancelAsync(surplus, cancellationToken).ConfigureAwait(false);
         long count = 0;
         for (bool hasMore = true; hasMore; )
         {

@@ -42,29 +42,56 @@ public sealed class EventLogTests : EventTest
     /// <summary>Without its waiting events, an instance would fire the timers that are behind them.</summary>
     [Theory]
     [InlineData(1)]
-    [InlineData(600)]
+    [InlineData(1200)]
     public async Task An_erasure_never_leaves_an_instance_without_its_first_waiting_event(int waiting)
     {
         FaultyStore faults = await RestartWithFaultsAsync();
         await DeployAsync("app", Sync);
+        await DeployAsync("late", "@on('paid', per='subject')\ndef take(event): pass");
         await PublishAsync("open", subject: "a");
-        await RunsAsync(RunStatus.Succeeded, 1);
+        await PublishAsync("paid", subject: "a");
+        await RunsAsync(RunStatus.Succeeded, 2);
+        await Client.GetDeploymentHandle("late").SetStateAsync(DeploymentState.Paused);
         await Client.GetDeploymentHandle("app").SetStateAsync(DeploymentState.Paused);
         await Task.WhenAll(Enumerable.Range(0, waiting).Select(_ => PublishAsync("open", subject: "a")));
-        long first = Database.Scalar("SELECT MIN(number) FROM iridium_inbox WHERE kind = 'event'");
+        await PublishAsync("paid", subject: "a");
+        long first = Database.Scalar("SELECT MIN(number) FROM iridium_inbox WHERE target = 'app/a'");
+        long late = Database.Scalar("SELECT number FROM iridium_inbox WHERE target = 'late/a'");
         long gaps = 0;
         faults.After = _ =>
         {
-            const string Instances = "SELECT COUNT(*) FROM iridium_program WHERE name = 'app/a'";
-            string isGone = $"NOT EXISTS (SELECT 1 FROM iridium_inbox WHERE number = {first})";
-            Interlocked.Add(ref gaps, Database.Scalar($"{Instances} AND {isGone}"));
+            string head = $"SELECT 1 FROM iridium_inbox WHERE target = p.name AND number IN ({first}, {late})";
+            Interlocked.Add(ref gaps, Database.Count($"iridium_program p WHERE NOT EXISTS ({head})"));
             return Task.CompletedTask;
         };
 
-        Assert.Equal(waiting + 1, await Client.EraseSubjectAsync("a"));
+        Assert.Equal(waiting + 3, await Client.EraseSubjectAsync("a"));
 
         faults.After = FaultyStore.Pass;
         Assert.Equal((0, 0), (gaps, Database.Count("iridium_inbox WHERE kind = 'event'")));
+    }
+
+    /// <summary>Top-level code that calls the host is committed before it takes its event.</summary>
+    [Fact]
+    public async Task An_event_that_is_on_its_way_gives_an_erased_subject_no_instance()
+    {
+        FaultyStore faults = await RestartWithFaultsAsync();
+        await DeployAsync("app", "note('started')\n@on('go', per='subject')\ndef go(event): pass");
+        var isHeld = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var isWritten = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        faults.Before = one => one.Commit is not null && isHeld.TrySetResult() ? Released.Task : Task.CompletedTask;
+        faults.After = one => Task.FromResult(one.Commit is not null && isWritten.TrySetResult());
+        await PublishAsync("go", subject: "lovelace");
+        await Until(() => isHeld.Task.IsCompleted);
+
+        await Client.EraseSubjectAsync("lovelace");
+        Released.SetResult();
+
+        await Until(() => isWritten.Task.IsCompleted);
+        Assert.Empty(Database.Search("lovelace"));
+        await PublishAsync("go", subject: "lovelace");
+        await RunsAsync(RunStatus.Succeeded, 1);
+        await NotesAsync("started");
     }
 
     [Fact]

@@ -193,6 +193,31 @@ public sealed class RunLifetimeTests : EventTest
     }
 
     [Fact]
+    public async Task The_child_of_a_plain_handler_keeps_the_event_by_which_an_erasure_finds_it()
+    {
+        const string Rules = """
+            import child
+            from iridium import start
+            @on("joined")
+            def greet(event):
+                if event.data: start(child).keep(event.data)
+            """;
+        const string Child = "kept = []\ndef keep(data): kept.append(data)";
+        await Client.DeployAsync("app", Source(Prelude + Rules, "app.py", ("child", Child)));
+        await PublishAsync("joined", "Ockham Park", "lovelace");
+        await PublishAsync("joined", subject: "childless");
+        await Until(() => Database.Count("iridium_program WHERE ended_at IS NOT NULL") == 2);
+        await RestartAsync();
+        await Store.Events.SweepAsync(DateTimeOffset.UtcNow.AddDays(100));
+        Assert.Equal((1, 1), (Alive(), Database.Count("iridium_program")));
+
+        await Client.EraseSubjectAsync("lovelace");
+
+        Assert.Empty(Database.Search("Ockham"));
+        Assert.Empty(await Client.ListEventsAsync().ToListAsync());
+    }
+
+    [Fact]
     public async Task An_erasure_finds_the_children_of_an_instance_that_has_expired()
     {
         const string Rules = """

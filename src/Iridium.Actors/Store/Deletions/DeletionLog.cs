@@ -152,6 +152,15 @@ internal static class DeletionLog
         ReadLatest(transaction);
     }
 
+    /// <summary>Keeps the requests that are on their way to some names from creating programs.</summary>
+    public static void Add(SqlTransaction transaction, string tenant, string[] names)
+    {
+        Invariant.Require(transaction.MayNumberDeletions, "A deletion begins with Hold, before it locks any row.");
+        foreach (string name in names)
+            transaction.Add($"{Insert} VALUES ({tenant}, 'program', {SubjectOf(name)}, FALSE, {Next}) {KeepLater}");
+        ReadLatest(transaction);
+    }
+
     public static ValueTask<bool> IsTenantDeletedAsync(SqlTransaction transaction, string tenant) =>
         transaction.FindAsync<bool>(
             $"""

@@ -16,26 +16,9 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
 
     private readonly SqlText _tenant = TenantTable.IdOf(tenant);
 
-    private EventQuery OfSubject => new() { Subject = subject };
-
-    /// <summary>
-    /// Returns the query for the waiting events that are too many for <see cref="ErasePageAsync()"/>; null if there are
-    /// none. The caller must cancel them first, or they would start in a successor of the erased instance.
-    /// </summary>
-    /// <remarks>
-    /// The earlier ones must stay until their instance goes. Its timers wait behind them, and a reminder would
-    /// otherwise be sent for an invoice whose payment has just been cancelled.
-    /// </remarks>
-    public async Task<EventQuery?> FindSurplusAsync()
-    {
-        SqlText last = $"SELECT r.number {EventQueries.Waiting(tenant, OfSubject)} LIMIT 1 OFFSET {PageSize - 1}";
-        return await database.FindAsync<long?>(last).ConfigureAwait(false) is { } run
-            ? OfSubject with
-            {
-                After = run,
-            }
-            : null;
-    }
+    /// <param name="Targets">The names of the instances that are per subject, whether or not those exist.</param>
+    /// <param name="IsComplete">False if there may be more children.</param>
+    private sealed record Found(long[] Instances, string[] Targets, bool IsComplete);
 
     /// <returns>How many events it has removed, and whether it must be called again.</returns>
     public Task<(int Events, bool HasMore)> ErasePageAsync() => database.DeleteAsync(ErasePageAsync);
@@ -50,40 +33,91 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
         await database.ScrubAsync().ConfigureAwait(false);
     }
 
+    /// <summary>Returns those of some events that must stay, because only they lead an erasure to a child.</summary>
+    public static async ValueTask<IEnumerable<long>> FindNeededAsync(
+        SqlTransaction transaction,
+        long tenant,
+        long[] events
+    )
+    {
+        List<(long Event, long Parent)> plain = await transaction.QueryAsync(
+            $"""
+            SELECT r.event, r.program FROM iridium_event e CROSS JOIN iridium_run r {Db.Index("iridium_run_event")}
+            WHERE e.tenant = {tenant} AND e.number IN {events} AND {Db.Unindexed("e.subject")} IS NOT NULL
+                AND r.tenant = e.tenant AND r.event = e.number
+                AND r.program LIKE '%/{SqlText.Raw(EventNames.OwnKeyPrefix)}%'
+            """,
+            row => (row.Long("event"), DeletionLog.SubjectOf(row.Text("program")))
+        );
+        if (plain.Count == 0)
+            return [];
+        SqlText children = ChildrenOf($"{tenant}", [.. plain.Select(run => run.Parent)]);
+        HashSet<long> parents = [.. await transaction.QueryAsync<long>($"SELECT DISTINCT parent {children}")];
+        return plain.Where(run => parents.Contains(run.Parent)).Select(run => run.Event);
+    }
+
+    /// <summary>Selects the unnamed children <c>p</c> of the programs whose names have some hashes.</summary>
+    private static SqlText ChildrenOf(SqlText tenant, long[] parents) =>
+        $"""
+            FROM iridium_program p {Db.Index("iridium_program_parent")}
+            WHERE p.tenant = {tenant} AND {ImportTable.IsPublished("p")}
+                AND parent IN {parents} AND parent IS NOT NULL AND +parent_sender IS NOT NULL
+            """;
+
     private async ValueTask<(int Events, bool HasMore)> ErasePageAsync(SqlTransaction transaction)
     {
-        SqlText logged = EventQueries.Logged(tenant, OfSubject);
+        SqlText logged = EventQueries.Logged(tenant, new EventQuery { Subject = subject });
         SqlText page = $"SELECT e.number {logged} {EventQueries.InOrder} LIMIT {PageSize}";
         long[] events = [.. await transaction.QueryAsync<long>(page)];
-        (long[] expected, bool isComplete) = await FindInstancesAsync(transaction, events);
-        List<LockedProgram> programs = await Deletions.LockAsync(transaction, expected);
+        Found expected = await FindInstancesAsync(transaction, events);
+        List<LockedProgram> programs = await Deletions.LockAsync(transaction, expected.Instances);
         if (await TenantTable.LockAsync(transaction, tenant) is not { } id)
             return (0, false);
         await PauseTable.RequireNoTransferAsync(transaction, tenant);
-        events = [.. await transaction.QueryAsync<long>(page)];
-        // This waits for a commit that starts one of their handlers, so the next query sees its instance.
-        SqlText keys = $"SELECT call_key {RunsOf(events)}";
-        var cancelled = await EventRouter.CancelAsync(transaction, id, keys, Reason);
-        if (events.Length == PageSize)
-        {
-            SqlText later = $"SELECT r.call_key {EventQueries.Waiting(tenant, OfSubject)} LIMIT {2 * PageSize}";
-            cancelled.AddRange(await EventRouter.CancelAsync(transaction, id, later, Reason));
-        }
-        foreach (string target in cancelled.Select(row => row.Target).Distinct())
-            InboxTable.Advance(transaction, _tenant, target);
-        if ((await FindInstancesAsync(transaction, events)).Instances.Except(expected).Any())
+        if (await TryShortenQueueAsync(transaction, id, expected.Targets))
             return (0, true);
 
+        events = [.. await transaction.QueryAsync<long>(page)];
+        // This waits for a commit that starts one of their handlers, so the next query sees its instance.
+        var cancelled = await EventRouter.CancelAsync(transaction, id, $"SELECT call_key {RunsOf(events)}", Reason);
+        // The events of later pages would start in a successor.
+        foreach (string target in expected.Targets)
+            await EventRouter.CancelAsync(transaction, id, KeysOf(target), Reason);
+        foreach (string target in cancelled.Select(row => row.Target).Except(expected.Targets))
+            InboxTable.Advance(transaction, _tenant, target);
+        Found current = await FindInstancesAsync(transaction, events);
+
         Deletions.DeleteWithChildren(transaction, programs);
+        // A node that has read an event already would otherwise create its instance after the erasure.
+        DeletionLog.Add(transaction, tenant, current.Targets);
         // Nodes find the activations of deleted programs with their next leases.
         if (programs.Exists(program => program.Record.State.Owner is not null))
             Revisions.Advance(transaction, tenant);
-        if (!isComplete)
+        if (!expected.IsComplete || current.Instances.Except(expected.Instances).Any())
             return (0, true);
         RunTable.DeleteOfEvents(transaction, id, events);
         transaction.Add($"UPDATE iridium_event SET {EventLog.KeepOnlyId} WHERE tenant = {id} AND number IN {events}");
         return (events.Length, events.Length == PageSize);
     }
+
+    /// <summary>Cancels a page of a queue that is too long to go with its instance.</summary>
+    /// <remarks>
+    /// The first events of each instance stay until it goes. Its timers wait behind them, and a reminder would
+    /// otherwise be sent for an invoice whose payment has just been cancelled.
+    /// </remarks>
+    /// <returns>False if all queues are short enough.</returns>
+    private async ValueTask<bool> TryShortenQueueAsync(SqlTransaction transaction, long id, string[] targets)
+    {
+        foreach (string target in targets)
+        {
+            SqlText surplus = $"{KeysOf(target)} LIMIT {PageSize} OFFSET {PageSize}";
+            if (await EventRouter.CancelAsync(transaction, id, surplus, Reason) is { Count: PageSize })
+                return true;
+        }
+        return false;
+    }
+
+    private SqlText KeysOf(string target) => $"SELECT n.key {InboxTable.EventsOf(_tenant, target)}";
 
     private SqlText RunsOf(long[] events) =>
         $"FROM iridium_run {Db.Index("iridium_run_event")} WHERE tenant = {_tenant} AND event IN {events}";
@@ -92,10 +126,7 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
     /// A subject's instance outlives its events. In a deployment without handlers for subjects, the same key can mean
     /// something else, such as order 7 instead of ticket 7.
     /// </remarks>
-    private async ValueTask<(long[] Instances, bool IsComplete)> FindInstancesAsync(
-        SqlTransaction transaction,
-        long[] events
-    )
+    private async ValueTask<Found> FindInstancesAsync(SqlTransaction transaction, long[] events)
     {
         SqlQuery<string> ofRuns = transaction.Add<string>($"SELECT DISTINCT program {RunsOf(events)}");
         List<(string Name, string Handlers)> versions = await transaction.QueryAsync(
@@ -114,12 +145,12 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
         // Children follow their parent's deletion, unless that parent has expired or was replaced.
         long[] parents = Array.ConvertAll(names, DeletionLog.SubjectOf);
         List<long> children = await transaction.QueryAsync<long>(
-            $"""
-            SELECT instance FROM iridium_program p {Db.Index("iridium_program_parent")}
-            WHERE {isProgram} AND parent IN {parents} AND parent IS NOT NULL AND +parent_sender IS NOT NULL
-            ORDER BY instance LIMIT {PageSize}
-            """
+            $"SELECT instance {ChildrenOf(_tenant, parents)} ORDER BY instance LIMIT {PageSize}"
         );
-        return ([.. children.Union(instances.SelectMany(found => found.Rows))], children.Count < PageSize);
+        return new Found(
+            [.. children.Union(instances.SelectMany(found => found.Rows))],
+            Array.FindAll(names, name => !EventNames.IsOwnName(name)),
+            children.Count < PageSize
+        );
     }
 }

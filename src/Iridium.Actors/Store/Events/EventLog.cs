@@ -241,6 +241,7 @@ internal sealed class EventLog(SqlDatabase database)
         // The lock keeps an event from being routed again meanwhile.
         TenantTable.Lock(transaction, tenant);
         Deletions.Delete(transaction, ended);
+        numbers = [.. numbers.Except(await SubjectEraser.FindNeededAsync(transaction, tenant, numbers))];
         List<long> finished = await transaction.QueryAsync<long>(
             $"""
             UPDATE iridium_event AS e
