@@ -71,6 +71,14 @@ internal static class Steps
         if (isDone && hasTurn)
             yield return new(state.Close(delivery) with { Instance = state.Ready }, IsRequired: false);
 
+        // The handlers of an instance that stays behind get runs, which a redelivery repeats if they never start.
+        if (isFirst && state.Ready.Release != state.Deployed)
+        {
+            string owed = Subject.Set(delivery.Purposes.Concat(ordered.Select(one => one.Purpose)));
+            Seq<Delivery> waiting = state.Waiting.Change(one => one == delivery, one => one with { Purposes = owed });
+            yield return new(state with { Waiting = waiting }, IsRequired: false);
+        }
+
         // To an event, an instance that stays behind is like a rollback.
         int changes = Subject.CountChanges(deployed, state.Ready.Release.For(logged));
         if (
