@@ -66,6 +66,8 @@ internal sealed class ProgramUpgrades(
     private HashSet<Call>? _queuedAtOffer;
     private Call? _inheritedCall;
     private long _inheritedReads;
+    private Call? _acceptedEvent;
+    private bool _passesQueue;
     private OldHostCalls? _oldCalls;
 
     /// <summary>
@@ -85,7 +87,7 @@ internal sealed class ProgramUpgrades(
     public bool IsDue => _offer is not null && (IsPossible || (executor.IsUnstarted && !IsUntaken));
 
     /// <summary>Whether the program is at a point where it may be upgraded.</summary>
-    public bool IsPossible => log.IsLive && !IsUntaken && executor.CanUpgrade && !HasInheritedWork;
+    public bool IsPossible => log.IsLive && !IsUntaken && executor.CanUpgrade && !HasInheritedWork && !HasAcceptedEvent;
 
     /// <summary>
     /// Whether the program waits for the commit of its upgrade to be taken, whose snapshot must be the state right
@@ -109,6 +111,12 @@ internal sealed class ProgramUpgrades(
             && inbox.Queued.Contains(_inheritedCall)
         );
 
+    /// <remarks>
+    /// An event that has left the inbox cannot be routed again, so its handler starts on the version that has accepted
+    /// it. As a queued call, it would make the instance reject a version that renames the handler.
+    /// </remarks>
+    private bool HasAcceptedEvent => _acceptedEvent is not null && inbox.Queued.Contains(_acceptedEvent);
+
     public static IEnumerable<string> MigrationsOf(VerifiedImage image) =>
         image.Version == Vm.Isa.InstructionSet.ValueVersion ? Upgrader.MigrationsOf(image) : [];
 
@@ -122,12 +130,16 @@ internal sealed class ProgramUpgrades(
             inbox.Queued.Where(call => call.AwaitsVersion != offer.Version),
             ReferenceEqualityComparer.Instance
         );
+        if (!_passesQueue)
+            _acceptedEvent = inbox.Queued.LastOrDefault(call =>
+                call.Event is not null && _queuedAtOffer.Contains(call)
+            );
     }
 
     /// <summary>
     /// Lets a copy upgrade before its queued calls, which have had no effect that a repetition must match.
     /// </summary>
-    public void ClearInheritedCall() => _inheritedCall = null;
+    public void ClearInheritedCall() => (_inheritedCall, _passesQueue) = (null, true);
 
     /// <summary>Notes what the previous activation has left, and repeats its deferred requests.</summary>
     public void Resume()
@@ -148,6 +160,7 @@ internal sealed class ProgramUpgrades(
         _offer = null;
         _queuedAtOffer = null;
         _inheritedCall = null;
+        _acceptedEvent = null;
         // The calls that have waited for the upgrade must not reach the host before a rejection is stored, or a crash
         // could let them run on both versions.
         log.RequireEntry();

@@ -35,6 +35,22 @@ public sealed class ProgramRuntimeTests
     public ProgramRuntimeTests() => _order = _driver.Add("order", Order);
 
     [Fact]
+    public void An_accepted_event_starts_before_an_upgrade_that_renames_its_handler()
+    {
+        _driver.Run();
+        var mark = new EventMark(Position: 1, IsSerial: false);
+        _driver.Submit("order", RuntimeDriver.Invocation("note", "accepted") with { Event = mark });
+        _driver.Run(until: () => _order.Runtime.CanRun);
+        var template = new Template(_order.Context.Template) { Version = 2 };
+
+        _order.Deploy(new ProgramVersion(template, DrivenHost.Compile(Order.Replace("note", "record"))));
+        DrivenRequest history = _driver.Call("order", "history");
+        _driver.Run();
+
+        Assert.Equal(("accepted", 2), ($"{history}", _order.Runtime.Context.Template.Version));
+    }
+
+    [Fact]
     public void Delayed_calls_are_bounded_in_size_and_time()
     {
         var large = new Invoke("note", new byte[8 << 20], CallMode.OneWay) { DelayMilliseconds = long.MaxValue };
