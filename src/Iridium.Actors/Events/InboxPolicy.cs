@@ -88,13 +88,7 @@ internal static class InboxPolicy
 
     private static Invoke CallOf(InboxRow row, Subscriber subscriber)
     {
-        VersionHandlers version = subscriber.For(row.Target.Name);
-        var mark = new EventMark(row.Position, row.IsSerial)
-        {
-            PublishedAt = row.PublishedAt,
-            Version = row.PinnedVersion ?? version.Version,
-            Handlers = row.PinnedVersion is null ? version.Hash : 0,
-        };
+        EventMark mark = subscriber.MarkOf(row);
         StoredEvent stored = StoredEvent.Parser.ParseFrom(row.Payload);
         // During a canary, the instance's version can have a plain handler of that name which is not for this event.
         bool isRemoved =

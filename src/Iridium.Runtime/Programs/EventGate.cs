@@ -60,11 +60,14 @@ internal sealed class EventGate(
     public bool HoldsTimers => _isInformed && !_isOwn && IsHeld;
 
     /// <summary>The time beyond which timers wait, because an earlier event may; null if they do not.</summary>
-    /// <remarks>A serial handler that sleeps must wake up, although its next event is older than its timer.</remarks>
+    /// <remarks>
+    /// A serial handler that sleeps must wake up, although its next event is older than its timer. An event that has
+    /// yet to get this version's handlers is no such case, because the first of those may be free to start.
+    /// </remarks>
     public DateTimeOffset? TimerLimit =>
         HoldsTimers ? DateTimeOffset.UnixEpoch
         : _next is not { } next || _isOwn || !context.Template.HasSubjectHandlers ? null
-        : inbox.SerialCalls.Any(call => Precedes(call, next.Handler) && call.IdempotencyKey != next.Key) ? null
+        : IsBehindSerial(next) && !HasOtherHandlers(next.Mark) ? null
         : next.PublishedAt;
 
     /// <summary>Whether the instance exists for one event, and that is done with.</summary>
@@ -155,6 +158,15 @@ internal sealed class EventGate(
     public void Expect(NextEvent? next) =>
         _next = next?.PublishedAt < _next?.PublishedAt ? next with { PublishedAt = _next.PublishedAt } : next;
 
+    /// <summary>Like <see cref="Expect"/>, for an event that no node may be delivering.</summary>
+    public void ExpectStored(NextEvent next)
+    {
+        Expect(next);
+        // Only a delivery routes it again. If it stayed blocked, it and the handler's timer would wait for each other.
+        if (IsBehindSerial(next) && HasOtherHandlers(next.Mark))
+            gate.WakeEvents();
+    }
+
     /// <summary>Returns why a new event must wait; null if its handler can start now.</summary>
     /// <param name="current">The call whose code is running, or is blocked.</param>
     /// <param name="isBusy">Whether other code would run first, which could end the instance.</param>
@@ -166,10 +178,8 @@ internal sealed class EventGate(
         if (mark.Version > Math.Max(context.Template.Version, HeldVersion))
             return AwaitTurn($"it has yet to be upgraded to version {mark.Version}");
         Call? earlier = inbox.SerialCalls.FirstOrDefault(one => !inbox.IsTask(one) || one.Key == current?.Key);
-        bool hasOtherHandlers =
-            mark.Version != context.Template.Version && mark.Handlers != context.Template.HandlersHash;
         // This answer can have the event skipped, so a serial handler that may be about to fail comes first.
-        if (earlier is null && (hasOtherHandlers || call.Function is ""))
+        if (earlier is null && (HasOtherHandlers(mark) || call.Function is ""))
             return new OnOtherVersion(context.Template.Version);
         if (inbox.SerialCalls.FirstOrDefault(running => Precedes(running, call.Function)) is { } previous)
         {
@@ -365,6 +375,12 @@ internal sealed class EventGate(
             || (isGone && handlers.Any(one => one.Function == handler && one.Kind == HandlerKind.Serial));
     }
 
+    private bool IsBehindSerial(NextEvent next) =>
+        inbox.SerialCalls.Any(call => Precedes(call, next.Handler) && call.IdempotencyKey != next.Key);
+
+    private bool HasOtherHandlers(EventMark? mark) =>
+        mark is not null && mark.Version != context.Template.Version && mark.Handlers != context.Template.HandlersHash;
+
     private bool IsHandler(string function) => context.Template.ParsedHandlers.Any(one => one.Function == function);
 
     /// <returns>Null if the function's decorators do not agree.</returns>
@@ -417,4 +433,10 @@ internal sealed record AcceptedEvent(string Key, bool IsNew)
 
 /// <summary>The first event that waits for an instance. No event that was published earlier does.</summary>
 /// <param name="Handler">Empty if none was waiting at that time.</param>
-internal sealed record NextEvent(DateTimeOffset PublishedAt, string Handler = "", string Key = "");
+/// <param name="Mark">Says from which version that handler was chosen; null if it is the instance's.</param>
+internal sealed record NextEvent(
+    DateTimeOffset PublishedAt,
+    string Handler = "",
+    string Key = "",
+    EventMark? Mark = null
+);

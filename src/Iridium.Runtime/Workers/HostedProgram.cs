@@ -139,7 +139,7 @@ internal sealed class HostedProgram
     {
         ApplySettings(step);
         if (step.NextEvent is { } next)
-            _runtime.Host.Events.Expect(next);
+            _runtime.Host.Events.ExpectStored(next);
         foreach (StepInput input in step.Inputs)
             Apply(input, step.Now);
         FireTimers(step);
@@ -213,7 +213,7 @@ internal sealed class HostedProgram
                 _runtime.Respond(delivery, new Outdated());
                 break;
             case Invoke { Event: { Position: not 0 } mark } call:
-                _runtime.Host.Events.Expect(new NextEvent(mark.PublishedAt, call.Function, call.IdempotencyKey!));
+                _runtime.Host.Events.Expect(new NextEvent(mark.PublishedAt, call.Function, call.IdempotencyKey!, mark));
                 FireTimers(step);
                 _runtime.Requests.HandleEvent(delivery, now, catchUp: () => CatchUp(step));
                 break;

@@ -139,6 +139,44 @@ public sealed class EventOrderTests : EventTest
         await NotesAsync("go", "go", "ring");
     }
 
+    /// <summary>The event's row names the serial handler, but the instance's version has another one first.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_timer_waits_for_an_event_to_get_the_handlers_of_its_instance(bool isBehind)
+    {
+        const string Chase = $"""
+            @on('set'{Serial})
+            @on('go'{Serial})
+            async def chase(event):
+                if event.type == 'set':
+                    await asyncio.sleep(3600)
+                    note('ring')
+            def ping(): pass
+
+            """;
+        string both = HandlerOf("pay", ", per='subject'") + Chase;
+        FakeTimeProvider time = await RestartWithClockAsync();
+        ProgramHandle app = await DeployAsync("app", isBehind ? both : Chase);
+        await PublishAsync("set");
+        await RunsAsync(RunStatus.Waiting, 1);
+        await Client.GetDeploymentHandle("app").SetStateAsync(DeploymentState.Paused);
+        if (isBehind)
+            await ForceAsync($"from iridium import upgrading\nassert not upgrading()\n{Chase}");
+        await PublishAsync("go", 1);
+        await ReasonAsync("paused");
+        // Neither the deploy nor the end of the pause wakes a row in this state, so only the instance can.
+        Database.Execute($"UPDATE iridium_inbox SET state = 'due', due_at = {Never}, revision = revision + 1");
+        if (!isBehind)
+            await ForceAsync(both);
+        time.Advance(TimeSpan.FromHours(2));
+
+        await Client.GetDeploymentHandle("app").SetStateAsync(DeploymentState.Active);
+        await app.Call("ping");
+
+        await NotesAsync("pay 1", "ring");
+    }
+
     [Fact]
     public async Task An_instance_does_not_expire_before_an_event_that_came_in_time()
     {

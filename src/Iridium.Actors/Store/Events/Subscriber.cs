@@ -1,5 +1,6 @@
 using Iridium.Palladium.Code;
 using Iridium.Runtime.Programs;
+using Iridium.Runtime.Protocol;
 
 namespace Iridium.Actors.Store;
 
@@ -21,6 +22,20 @@ internal sealed record Subscriber(string Deployment, VersionHandlers Latest, Ver
 
     /// <summary>The schedules that run. During a canary, they are those of the instance without a key.</summary>
     public Handler[] Schedules => Array.FindAll(For(Deployment).Handlers, handler => handler.Times is not null);
+
+    /// <summary>Says from which version a row has its handler. One that must be routed again names none.</summary>
+    public EventMark MarkOf(InboxRow row)
+    {
+        var mark = new EventMark(row.Position, row.IsSerial) { PublishedAt = row.PublishedAt };
+        if (row.Routing != Routing)
+            return mark;
+        VersionHandlers version = For(row.Target.Name);
+        return mark with
+        {
+            Version = row.PinnedVersion ?? version.Version,
+            Handlers = row.PinnedVersion is null ? version.Hash : 0,
+        };
+    }
 
     /// <summary>Returns the calls that take an event to its handlers, which are all of one version.</summary>
     /// <remarks>

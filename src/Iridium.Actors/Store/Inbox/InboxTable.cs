@@ -149,9 +149,9 @@ internal sealed class InboxTable(SqlDatabase database)
 
     /// <summary>Returns the first event of an instance, as of a time that has passed.</summary>
     public async Task<NextEvent> FindNextEventAsync(ProgramId program, long from, DateTimeOffset now) =>
-        await ReadAsync(new InboxQueue(program), from).ConfigureAwait(false) is { Rows: [var first, ..] }
+        await ReadAsync(new InboxQueue(program), from).ConfigureAwait(false) is { Rows: [var first, ..] } page
         && first.PublishedAt < now
-            ? new NextEvent(first.PublishedAt, first.Function, first.Key)
+            ? new NextEvent(first.PublishedAt, first.Function, first.Key, page.Subscriber?.MarkOf(first))
             : new NextEvent(now);
 
     /// <summary>Postpones the first row of a queue.</summary>
