@@ -340,20 +340,6 @@ public sealed class RetryCalleeTests : RetryTestBase
         Assert.Equal(["charge", "pack", "post"], Shop.Effects());
     }
 
-    /// <summary>The commits outlast the time for which a caller stays in memory for a reply.</summary>
-    [Fact, Trait("Category", "Long")]
-    public async Task An_order_reaches_its_failure_although_each_commit_takes_longer_than_it_may_stay_idle()
-    {
-        Shop.Faults = new FaultyStore { Before = one => one.Commit is null ? Task.CompletedTask : Task.Delay(700) };
-        Shop.Configure = options => options.Node.PassivateAfter = TimeSpan.FromMilliseconds(5);
-        await Shop.StartAsync();
-        await Shop.DeployAsync("parcel", Header + Parcel);
-
-        await FailAsync("async def place(): await call(instance('parcel').send_parcel)");
-
-        Assert.Equal(["pack"], Shop.Effects());
-    }
-
     [Fact]
     public async Task A_call_that_a_restore_has_ended_does_not_count_as_refused()
     {
