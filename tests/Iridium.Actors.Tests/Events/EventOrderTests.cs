@@ -71,6 +71,31 @@ public sealed class EventOrderTests : EventTest
         Assert.Equal("Its instance stays on version 1, where after() does not subscribe to it.", skipped.Run.Outcome);
     }
 
+    [Fact]
+    public async Task A_redelivery_starts_a_run_anew_that_has_failed_in_an_instance_that_stays_behind()
+    {
+        const string FailsOnce = """
+            seen = []
+            @on('go', per='subject')
+            def before(event):
+                seen.append(1)
+                assert len(seen) > 1
+                note('again')
+            """;
+        ProgramHandle app = await DeployAsync("app", FailsOnce);
+        await app.StartAsync();
+        await ForceAsync($"from iridium import upgrading\nassert not upgrading()\n{HandlerOf("after", Serial)}");
+        await PublishAsync("go");
+        await RunsAsync(RunStatus.Failed, 1);
+
+        var options = new RedeliveryOptions { Since = DateTimeOffset.UnixEpoch, Again = true };
+        JobDescription job = await Client.GetDeploymentHandle("app").StartRedeliveryAsync(options);
+        await Client.Jobs.WaitAsync(job.Id);
+
+        Assert.Equal(0, Runs("failed"));
+        await NotesAsync("again");
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

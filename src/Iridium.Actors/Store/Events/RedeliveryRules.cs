@@ -71,6 +71,14 @@ internal static class RedeliveryRules
             renamed.RemoveAll(run => run.Handler == replaced.Handler);
             chosen.Add(new Redelivery(route, replaced));
         }
+        // An instance that stayed behind had a run under the old name in place of the skipped one. Unless that run is
+        // replaced, its name counts as served and its failure stays open.
+        foreach (PastRun own in renamed.Where(run => run.Status != RunStatus.Skipped))
+        {
+            int index = chosen.FindIndex(one => WasRerouted(one.Replaced!) && one.Replaced!.Number < own.Number);
+            if (index >= 0)
+                chosen[index] = chosen[index] with { Replaced = own };
+        }
         return [.. chosen];
 
         bool IsWanted(string handler) => wanted.Any(route => route.Function == handler);
