@@ -66,7 +66,8 @@ internal sealed class MembershipChecks(Simulation world)
         bool isUnwelcome = !hadLease && !world.Settings.JoinsThroughStore && _links.Count > 0;
         // All members that knew of its join were lost before it had a lease. Akka.Cluster ignores the gossip of an
         // unknown member, and lets a process join only once, so it must start again.
-        bool isStranded = !hadLease && !node.Gossip.IsKnownToOthers;
+        // So must the nodes that have joined through it, although they know each other.
+        bool isStranded = !hadLease && !node.Gossip.IsKnownToHolders;
         bool isExcused = node.Process.HasEnded || node.IsStopping || isUnwelcome || isStranded;
         if (!AreFaultsSurvivable || isExcused || world.HasNodeCutOff)
             return;

@@ -29,8 +29,13 @@ internal sealed class SimulatedCluster(Simulation world, SimulatedNode self) : I
     public bool IsMember => _members.ContainsKey(self) && !_downed.Contains(self);
 
     /// <summary>Whether a process that still runs, among the members that it knows, has learned of its join.</summary>
-    public bool IsKnownToOthers =>
-        _members.Keys.Any(other => other != self && !other.Process.HasEnded && other.Gossip.HasHeardOf(self));
+    public bool IsKnownToOthers => Witnesses.Any();
+
+    /// <summary>Whether such a process has a lease.</summary>
+    public bool IsKnownToHolders => Witnesses.Any(other => other.Membership.View.Self.Profile.AcceptsNamedPrograms);
+
+    private IEnumerable<SimulatedNode> Witnesses =>
+        _members.Keys.Where(other => other != self && !other.Process.HasEnded && other.Gossip.HasHeardOf(self));
 
     private TimeSpan Now => world.Timeline.Now;
 
