@@ -90,6 +90,17 @@ public sealed class DeploymentStateTests : EventTest
         Assert.Equal(3, calls);
     }
 
+    /// <summary>Each node that notices a rewind gives the store a random revision.</summary>
+    [Fact]
+    public async Task A_change_is_confirmed_although_a_lower_revision_has_replaced_its_own()
+    {
+        await DeployAsync("app", Sync);
+        await Client.GetDeploymentHandle("app").SetStateAsync(DeploymentState.Paused);
+        long replaced = Database.Scalar("SELECT revision FROM iridium_store") + 1000;
+
+        Assert.True(await Host.Services.Session.Store!.Leases.IsAppliedAsync(replaced));
+    }
+
     [Fact]
     public async Task Disabling_ends_instances_without_their_code_and_keeps_the_history()
     {

@@ -119,12 +119,17 @@ internal sealed class LeaseTable(SqlDatabase database)
     }
 
     /// <summary>Returns whether every node that has a lease obeys the pauses up to a revision.</summary>
-    /// <remarks>A revision above the store's is from before a rewind.</remarks>
+    /// <remarks>
+    /// A revision above the store's is from before a rewind. That can also be the awaited one, because each node that
+    /// notices a rewind draws another. The present revision then stands for it.
+    /// </remarks>
     public Task<bool> IsAppliedAsync(long revision) =>
         database.FindAsync<bool>(
             $"""
             SELECT NOT EXISTS (SELECT 1 FROM iridium_node n, iridium_store s
-                WHERE NOT n.is_revoked AND (n.applied_revision BETWEEN {revision} AND s.revision) IS NOT TRUE)
+                WHERE NOT n.is_revoked
+                    AND (n.applied_revision BETWEEN {revision} AND s.revision OR n.applied_revision = s.revision)
+                        IS NOT TRUE)
             """
         );
 
