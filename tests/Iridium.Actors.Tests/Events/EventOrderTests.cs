@@ -71,6 +71,31 @@ public sealed class EventOrderTests : EventTest
         Assert.Equal("Its instance stays on version 1, where after() does not subscribe to it.", skipped.Run.Outcome);
     }
 
+    [Fact]
+    public async Task A_redelivery_starts_a_run_anew_that_has_failed_in_an_instance_that_stays_behind()
+    {
+        const string FailsOnce = """
+            seen = []
+            @on('go', per='subject')
+            def before(event):
+                seen.append(1)
+                assert len(seen) > 1
+                note('again')
+            """;
+        ProgramHandle app = await DeployAsync("app", FailsOnce);
+        await app.StartAsync();
+        await ForceAsync($"from iridium import upgrading\nassert not upgrading()\n{HandlerOf("after", Serial)}");
+        await PublishAsync("go");
+        await RunsAsync(RunStatus.Failed, 1);
+
+        var options = new RedeliveryOptions { Since = DateTimeOffset.UnixEpoch, Again = true };
+        JobDescription job = await Client.GetDeploymentHandle("app").StartRedeliveryAsync(options);
+        await Client.Jobs.WaitAsync(job.Id);
+
+        Assert.Equal(0, Runs("failed"));
+        await NotesAsync("again");
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -137,6 +162,44 @@ public sealed class EventOrderTests : EventTest
         Released.SetResult();
 
         await NotesAsync("go", "go", "ring");
+    }
+
+    /// <summary>The event's row names the serial handler, but the instance's version has another one first.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_timer_waits_for_an_event_to_get_the_handlers_of_its_instance(bool isBehind)
+    {
+        const string Chase = $"""
+            @on('set'{Serial})
+            @on('go'{Serial})
+            async def chase(event):
+                if event.type == 'set':
+                    await asyncio.sleep(3600)
+                    note('ring')
+            def ping(): pass
+
+            """;
+        string both = HandlerOf("pay", ", per='subject'") + Chase;
+        FakeTimeProvider time = await RestartWithClockAsync();
+        ProgramHandle app = await DeployAsync("app", isBehind ? both : Chase);
+        await PublishAsync("set");
+        await RunsAsync(RunStatus.Waiting, 1);
+        await Client.GetDeploymentHandle("app").SetStateAsync(DeploymentState.Paused);
+        if (isBehind)
+            await ForceAsync($"from iridium import upgrading\nassert not upgrading()\n{Chase}");
+        await PublishAsync("go", 1);
+        await ReasonAsync("paused");
+        // Neither the deploy nor the end of the pause wakes a row in this state, so only the instance can.
+        Database.Execute($"UPDATE iridium_inbox SET state = 'due', due_at = {Never}, revision = revision + 1");
+        if (!isBehind)
+            await ForceAsync(both);
+        time.Advance(TimeSpan.FromHours(2));
+
+        await Client.GetDeploymentHandle("app").SetStateAsync(DeploymentState.Active);
+        await app.Call("ping");
+
+        await NotesAsync("pay 1", "ring");
     }
 
     [Fact]
