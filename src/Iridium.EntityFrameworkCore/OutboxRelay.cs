@@ -115,10 +115,10 @@ internal sealed partial class OutboxRelay(
             _passes[tenant] = (_passes[tenant].Pass, HasStarted: true);
         try
         {
-            List<string> held = [];
-            while (await WithContextAsync(db => RelayPageAsync(db, tenant, held)) is { } pause)
+            var pass = new Pass();
+            while (await WithContextAsync(db => RelayPageAsync(db, tenant, pass)) is { } pause)
                 await Task.Delay(pause, _stopping.Token);
-            if (held is [])
+            if (pass.Held is [])
                 _problems.TryRemove(tenant, out _);
         }
         catch (Exception failure)
@@ -132,10 +132,10 @@ internal sealed partial class OutboxRelay(
         }
     }
 
-    /// <param name="held">The subjects of the rows that this pass could not publish.</param>
     /// <returns>The pause before the next page; null if there is none.</returns>
-    private async Task<TimeSpan?> RelayPageAsync(DbContext db, string tenant, List<string> held)
+    private async Task<TimeSpan?> RelayPageAsync(DbContext db, string tenant, Pass pass)
     {
+        List<string> held = pass.Held;
         IQueryable<OutboxEvent> rows = db.Rows<OutboxEvent>().Where(row => row.Tenant == tenant);
         IQueryable<OutboxEvent> next = rows.Where(row => !held.Contains(row.Subject)).OrderBy(row => row.Number);
         List<OutboxEvent> page = await next.Take(PageRows).ToListAsync(_stopping.Token);
@@ -143,7 +143,8 @@ internal sealed partial class OutboxRelay(
         long began = Stopwatch.GetTimestamp();
         try
         {
-            await PublishTogetherAsync(page, tenant, done);
+            if (pass.UsesBatches)
+                await PublishTogetherAsync(page, tenant, pass, done);
             foreach (OutboxEvent row in page.Skip(done.Count).Where(row => !held.Contains(row.Subject)))
             {
                 if (await TryPublishAsync(row, tenant, held))
@@ -172,7 +173,7 @@ internal sealed partial class OutboxRelay(
 
     /// <summary>Publishes the first rows of a page at once, if the client can, up to one that fails.</summary>
     /// <param name="done">Gets the rows that were published.</param>
-    private async Task PublishTogetherAsync(List<OutboxEvent> page, string tenant, List<OutboxEvent> done)
+    private async Task PublishTogetherAsync(List<OutboxEvent> page, string tenant, Pass pass, List<OutboxEvent> done)
     {
         if (
             page.Count < 2
@@ -188,6 +189,7 @@ internal sealed partial class OutboxRelay(
         catch (Exception failure) when (failure is not (StoreUnavailableException or OperationCanceledException))
         {
             // The row is tried again alone, which finds out whether the fault is its own.
+            pass.UsesBatches = failure is QuotaExceededException { RetryAfter: not null };
         }
         finally
         {
@@ -264,4 +266,13 @@ internal sealed partial class OutboxRelay(
 
     [LoggerMessage(2, LogLevel.Warning, "Outbox row {Row} has the id of another event. It was published as {Id}.")]
     private partial void LogNewId(Exception conflict, long row, string id);
+
+    private sealed class Pass
+    {
+        /// <summary>The subjects of the rows that it could not publish.</summary>
+        public List<string> Held { get; } = [];
+
+        /// <summary>False after a rejection, or each batch would use the rate that a single attempt needs.</summary>
+        public bool UsesBatches { get; set; } = true;
+    }
 }

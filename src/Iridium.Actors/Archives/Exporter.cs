@@ -73,9 +73,14 @@ internal sealed class Exporter(
             );
         if (options.Program is { } name)
         {
-            return await store.FindProgramAsync(ProgramId.Parse(tenant, name)).ConfigureAwait(false) is null
-                ? throw new ProgramNotFoundException($"There is no program '{name}' in the tenant {tenant}.")
-                : 1;
+            return await store.FindWithPackedAsync(ProgramId.Parse(tenant, name)).ConfigureAwait(false) switch
+            {
+                null => throw new ProgramNotFoundException($"There is no program '{name}' in the tenant {tenant}."),
+                { Packed: not null } => throw new ProgramRejectedException(
+                    $"'{name}' has finished, and is kept with its run. Export its deployment instead."
+                ),
+                _ => 1,
+            };
         }
         if (options.Deployment is { } deployment)
         {

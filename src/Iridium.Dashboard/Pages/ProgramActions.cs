@@ -214,7 +214,8 @@ internal static class ProgramActions
             string time = Format($"{entry.Time.UtcDateTime:HH:mm:ss} UTC");
             return $"""<option value="{entry.SequenceNr}">{entry.Name}, {time}, entry {entry.SequenceNr}</option>""";
         });
-        if (!visit.Can(IridiumRoles.Admin) || points.IsEmpty)
+        bool hasHandledItsEvent = program.Status == ProgramStatus.Completed && EventNames.IsOwnName(program.Id.Name);
+        if (!visit.Can(IridiumRoles.Admin) || points.IsEmpty || hasHandledItsEvent)
             return None;
         string question =
             $"Return {program.Id.Name} to that point, code and state? "

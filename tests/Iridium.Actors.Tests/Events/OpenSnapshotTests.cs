@@ -9,17 +9,24 @@ public sealed class OpenSnapshotTests : EventTest
     private const int Events = 2000;
 
     [PostgreSqlFact]
-    public async Task No_plan_of_an_event_reads_the_rows_of_the_events_before_it()
+    public Task No_plan_of_an_event_reads_the_rows_of_the_events_before_it() => CheckAsync("@on('go', per='subject')");
+
+    [PostgreSqlFact]
+    public Task No_plan_of_a_plain_run_reads_the_instances_before_it() => CheckAsync("@on('go')");
+
+    private async Task CheckAsync(string decorator)
     {
-        await DeployAsync("app", "@on('go', per='subject')\ndef go(event):\n if event.data == 'last': note('last')");
-        // An inbox is usually empty when it is analyzed.
-        Database.Execute("VACUUM ANALYZE iridium_inbox");
+        await DeployAsync("app", $"{decorator}\ndef go(event):\n if event.data == 'last': note('last')\n else: wait()");
+        Released.SetResult();
+        // An inbox is usually empty when it is analyzed, and with plain handlers so are the catalog and the journal.
+        Database.Execute("VACUUM ANALYZE iridium_inbox, iridium_program, iridium_journal");
         using (Database.Begin("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT 1"))
         {
             for (int number = 0; number < Events; number++)
                 await PublishAsync("go", number);
             await PublishAsync("go", "last");
             await NotesAsync("last");
+            await TestNode.Until(() => Database.Count("iridium_run WHERE ended_at IS NULL") == 0);
         }
 
         // A connection reports its statistics at the latest when it closes.

@@ -174,6 +174,41 @@ public sealed class PackedInstanceTests : EventTest
         Assert.Equal(0, Database.Count("iridium_run WHERE packed_instance IS NOT NULL"));
     }
 
+    [Fact]
+    public async Task An_event_that_is_handled_during_an_export_does_not_wait_in_the_archive()
+    {
+        FaultyStore faults = await RestartWithFaultsAsync();
+        await DeployAsync("app", Greeter);
+        faults.Before = operation => operation.Commit is null ? Task.CompletedTask : Released.Task;
+        faults.After = operation =>
+            operation.Name == "ListWaitingAsync" && Released.TrySetResult() ? PackedAsync(1) : Task.CompletedTask;
+        await PublishAsync("go", "tea");
+
+        await Client.ForTenant("copy").ImportAsync(await Client.ExportAsync(new ExportOptions()));
+
+        Assert.Equal(RunStatus.Succeeded, (await Client.ForTenant("copy").ListRunsAsync().SingleAsync()).Status);
+        Assert.Equal(0, Database.Count("iridium_inbox"));
+    }
+
+    [Fact]
+    public async Task The_rows_of_a_host_call_that_was_never_settled_go_with_the_instance()
+    {
+        await DeployAsync("app", "@on('go')\ndef go(event): wait()");
+        await PublishAsync("go");
+        await RunsAsync(RunStatus.Running, 1);
+        Database.Execute(
+            """
+            INSERT INTO iridium_pending (tenant, instance, number, id, kind)
+            SELECT tenant, instance, 9, 'abandoned', 'start' FROM iridium_program
+            """
+        );
+
+        Released.SetResult();
+
+        await PackedAsync(1);
+        Assert.Equal(0, Database.Count("iridium_pending"));
+    }
+
     private Task PackedAsync(int count) =>
         Until(() => Database.Count("iridium_run WHERE packed_instance IS NOT NULL") == count);
 

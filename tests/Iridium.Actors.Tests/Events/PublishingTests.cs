@@ -79,7 +79,8 @@ public sealed class PublishingTests : EventTest
     [PostgreSqlFact]
     public async Task A_locked_tenant_holds_up_no_other()
     {
-        string[] locked = [.. Enumerable.Range(0, Store.Database.Lanes).Select(number => $"t{number}")];
+        ProgramStore store = await Host.Services.Session.GetAsync();
+        string[] locked = [.. Enumerable.Range(0, store.Database.Lanes).Select(number => $"t{number}")];
         await Task.WhenAll(locked.Select(tenant => Client.ForTenant(tenant).PublishAsync(EventOf("go", "1"))));
         Task waiting;
 

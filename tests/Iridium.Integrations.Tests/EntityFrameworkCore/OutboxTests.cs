@@ -38,6 +38,23 @@ public sealed class OutboxTests
     }
 
     [Fact]
+    public async Task A_batch_that_is_rejected_does_not_keep_using_up_its_tenants_rate()
+    {
+        await using Shop shop = await Shop.StartAsync();
+        await shop.Acme.PublishAsync(new IridiumEvent("other") { Id = "41" });
+        var tenants = shop.Services.GetRequiredService<IIridiumTenants>();
+        await tenants.SetLimitsAsync("acme", new TenantLimits { MaxCallsPerSecond = 4 });
+        await using ShopDb db = shop.Open();
+
+        db.Publish("acme", new IridiumEvent("counted", new Counted(0)) { Id = "41", Subject = "a" });
+        for (int number = 1; number < 6; number++)
+            db.Publish("acme", new Counted(number), "a");
+        await db.SaveChangesAsync();
+
+        Assert.Equal(Enumerable.Range(0, 6), await shop.SeenAsync().WaitAsync(TimeSpan.FromSeconds(30)));
+    }
+
+    [Fact]
     public async Task An_event_with_the_id_of_another_is_published_once_and_holds_nothing()
     {
         await using Shop shop = await Shop.StartAsync();

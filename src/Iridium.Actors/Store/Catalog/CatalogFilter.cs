@@ -36,6 +36,12 @@ internal sealed class CatalogFilter
             Where($"{PauseTable.OfProgram} IS NOT NULL");
         if (query.WaitingAt is { } place)
             Where($"p.waits_at = {place.ToString():encoded} AND p.waits_at IS NOT NULL");
+        // This is the condition of the index by time.
+        if (
+            query.Order is ProgramOrder.Newest or ProgramOrder.Oldest
+            || (query.CreatedSince ?? query.CreatedBefore) is not null
+        )
+            Where($"p.created_at IS NOT NULL");
         if (query.CreatedSince is { } since)
             Where($"p.created_at >= {since}");
         if (query.CreatedBefore is { } before)

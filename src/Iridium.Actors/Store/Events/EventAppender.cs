@@ -69,6 +69,8 @@ internal sealed class EventAppender
 
     private sealed record Known(long ContentHash, bool HasData, string? Deployment, bool IsPublished);
 
+    private long Revision => _candidates[0].Rows[0].Revision;
+
     /// <summary>Adds the events. The transaction must have been flushed.</summary>
     /// <returns>Null if there is no such tenant, or if it cannot be in a shared transaction.</returns>
     /// <exception cref="ProgramSuspendedException">The tenant has been moved.</exception>
@@ -76,9 +78,10 @@ internal sealed class EventAppender
     {
         if (_locked.Rows is not [long tenant])
             return null;
-        KnownSubscribers? subscribers = await FindSubscribersAsync(tenant);
+        KnownSubscribers? subscribers = FindCached();
         if (_isShared && subscribers is not { AreMany: false })
             return null;
+        subscribers ??= await ReadSubscribersAsync(tenant);
         if (subscribers is null)
             throw new ProgramSuspendedException(
                 $"Tenant {_tenant} has been moved, so the event was not stored. Publish it where the tenant is "
@@ -149,19 +152,21 @@ internal sealed class EventAppender
                 : null;
     }
 
-    /// <returns>Null if the tenant has been moved.</returns>
-    private async ValueTask<KnownSubscribers?> FindSubscribersAsync(long tenant)
+    private KnownSubscribers? FindCached()
     {
-        (long revision, bool isUnchanged, _) = _candidates[0].Rows[0];
-        if (isUnchanged && _cached!.Generation == _database.Generation)
-        {
-            _cached.Revision = revision;
-            return _cached;
-        }
+        if (!_candidates[0].Rows[0].IsUnchanged || _cached!.Generation != _database.Generation)
+            return null;
+        _cached.Revision = Revision;
+        return _cached;
+    }
+
+    /// <returns>Null if the tenant has been moved.</returns>
+    private async ValueTask<KnownSubscribers?> ReadSubscribersAsync(long tenant)
+    {
         SqlQuery<Subscriber> subscribers = EventRouter.ReadSubscribers(_transaction, $"{tenant}");
         if (await _transaction.FindAsync<long?>($"SELECT {PauseTable.MoveOf($"{tenant}")}") is not null)
             return null;
-        var known = new KnownSubscribers(_database.Generation, subscribers.Rows) { Revision = revision };
+        var known = new KnownSubscribers(_database.Generation, subscribers.Rows) { Revision = Revision };
         _log.Subscribers.Set(_tenant, _tenant, known);
         return known;
     }

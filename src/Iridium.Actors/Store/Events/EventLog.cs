@@ -46,6 +46,9 @@ internal sealed class EventLog(SqlDatabase database)
     /// <summary>A tenant that has more events at once gains little from sharing a transaction with others.</summary>
     private const int MaxSharedEvents = 4;
 
+    /// <summary>Beyond this many handlers, the further tenants of a shared transaction get their own.</summary>
+    private const int MaxSharedRoutes = 4 * EventAppender.MaxBatchRoutes;
+
     /// <summary>About what an event, a run and a row of the inbox each take besides their data.</summary>
     public const int RowBytes = 300;
 
@@ -127,7 +130,7 @@ internal sealed class EventLog(SqlDatabase database)
         bool isSmall =
             distinct.Length <= MaxSharedEvents
             && distinct.Sum(one => one.CalculateSize()) <= InboxTable.MaxSmallBytes
-            && Subscribers.Find(tenant) is not { AreMany: true };
+            && Subscribers.Find(tenant) is { AreMany: false };
         if (isSmall && await Shared.RunAsync(new Share(tenant, distinct, now)).ConfigureAwait(false) is { } shared)
             return shared;
         return await AppendAloneAsync(tenant, distinct, now).ConfigureAwait(false);
@@ -148,9 +151,15 @@ internal sealed class EventLog(SqlDatabase database)
             ));
             await transaction.FlushAsync();
             var appended = new List<Publication>?[shares.Length];
+            int routes = 0;
             // A second share of a tenant has looked for repetitions before the first was added.
             foreach ((int index, Share share) in shares.Index().DistinctBy(one => one.Item.Tenant))
+            {
                 appended[index] = await appenders[index].CompleteAsync(share.Now);
+                routes += appended[index]?.Sum(one => one.Routes.Length) ?? 0;
+                if (routes >= MaxSharedRoutes)
+                    break;
+            }
             return appended;
         });
 

@@ -44,7 +44,12 @@ internal sealed class PackedInstanceTable(SqlDatabase database)
         ProgramRecord program = commit.Program;
         SqlText isOwn = $"tenant = {TenantTable.IdOf(program.Id.Tenant)} AND instance = {program.Instance}";
         if (commit.Kind != CommitKind.Create)
+        {
             transaction.AddIndependent($"DELETE FROM iridium_journal WHERE {isOwn}");
+            // The node writes these between commits, and no commit mentions those of a call that was abandoned early.
+            transaction.AddIndependent($"DELETE FROM iridium_pending WHERE {isOwn}");
+            transaction.AddIndependent(Notices.DeletionOf(TenantTable.IdOf(program.Id.Tenant), program.Id.Name));
+        }
         if (hasResult)
             transaction.AddIndependent($"DELETE FROM iridium_call WHERE {isOwn}");
         if (hasOutput)

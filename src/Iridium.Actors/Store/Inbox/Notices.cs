@@ -107,12 +107,14 @@ internal sealed class Notices(SqlDatabase database)
         );
 
     public static void DeleteByTarget(SqlTransaction transaction, SqlText tenant, string target) =>
-        transaction.Add(
-            $"""
+        transaction.Add(DeletionOf(tenant, target));
+
+    /// <summary>Returns the statement that deletes the notices for a program.</summary>
+    public static SqlText DeletionOf(SqlText tenant, string target) =>
+        $"""
             DELETE FROM iridium_inbox WHERE tenant = {tenant} AND target = {target}
                 AND kind IN ('watch', 'result', 'decision', 'permit', 'dismissal')
-            """
-        );
+            """;
 
     public static Notice Read(SqlRow row, string tenant) =>
         new(row.Named<InboxKind>("kind"), new ProgramId(tenant, row.Text("target")), row.Text("key"))

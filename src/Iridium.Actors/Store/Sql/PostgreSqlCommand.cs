@@ -8,7 +8,7 @@ namespace Iridium.Actors.Store.Sql;
 internal sealed class PostgreSqlCommand(SqlStatement first, HashSet<SqlStatement> required)
 {
     /// <summary>Each combination is a statement to prepare, so their length is bounded.</summary>
-    private static readonly string[] Names = ["a", "b", "c", "d", "e", "f", "g"];
+    private static readonly string[] Names = ["a", "b", "c", "d", "e", "f", "g", "h", "i"];
 
     public List<SqlStatement> Statements { get; } = [first];
 

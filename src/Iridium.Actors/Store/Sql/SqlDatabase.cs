@@ -181,7 +181,7 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
         // one. The revision is random too, because the next numbers may have been used in the lost history.
         ValueTask<(string, long)> ReplaceGeneration(SqlTransaction transaction)
         {
-            long fresh = Random.Shared.NextInt64(1L << 62);
+            long fresh = Environment.Random.NextInt64(1L << 62);
             transaction.Add(
                 $"""
                 UPDATE iridium_store SET revision = {fresh},

@@ -78,6 +78,12 @@ internal sealed class EventImport(SqlDatabase database, long tenant, long import
     {
         (EventIdentity identity, ProgramId program, string handler, long retry, bool hasInstance, ProgramRun run) =
             portable;
+        SqlText isStaged = $"""
+            EXISTS (SELECT 1 FROM iridium_program p
+                WHERE p.tenant = {tenant} AND p.name = {program.Name} AND p.imported_by = {import})
+            """;
+        if (portable.Packed is not null)
+            DropDelivery(transaction, program.Name, isStaged);
         // Caches know a history by its instance, so an archive must not choose that of another program.
         portable.Packed?.Instance = database.Environment.NewAscendingId();
         SqlText instance = $"""
@@ -92,7 +98,7 @@ internal sealed class EventImport(SqlDatabase database, long tenant, long import
             SELECT tenant, {program.Deployment}, {program.Name}, {run.Key}, {retry}, {run.Status}, {instance}, number,
                 {handler}, {run.StartedAt}, {run.EndedAt}, {import}, {run.OutputStart}, {run.OutputEnd},
                 {run.Cause.ToByteArray()}, {run.Outcome:encoded}, {run.Traceback:encoded},
-                {portable.PackedVersion}, {portable.Packed?.ToStored()}
+                {portable.PackedVersion}, CASE WHEN NOT {isStaged} THEN {portable.Packed?.ToStored()} END
             FROM iridium_event WHERE {Is(identity)} AND content_hash = {identity.ContentHash} AND data IS NOT NULL
             ON CONFLICT DO NOTHING
             """
@@ -179,6 +185,15 @@ internal sealed class EventImport(SqlDatabase database, long tenant, long import
                 WHERE r.tenant = e.tenant AND r.event = e.number AND (r.imported_by = {abandoned}) IS NOT TRUE)
             """
         );
+
+    /// <summary>Takes back the delivery of an event that was handled during the export.</summary>
+    /// <remarks>An instance in the archive would recognize it, but a packed one is never activated.</remarks>
+    private void DropDelivery(SqlTransaction transaction, string target, SqlText hasInstance)
+    {
+        SqlText isStaged = $"tenant = {tenant} AND imported_by = {import} AND NOT {hasInstance}";
+        transaction.Add($"DELETE FROM iridium_inbox WHERE {isStaged} AND target = {target} AND kind = 'event'");
+        transaction.Add($"DELETE FROM iridium_run WHERE {isStaged} AND program = {target} AND ended_at IS NULL");
+    }
 
     private SqlText Is(EventIdentity identity) =>
         $"tenant = {tenant} AND id_hash = {identity.IdHash} AND source_hash = {identity.SourceHash}";

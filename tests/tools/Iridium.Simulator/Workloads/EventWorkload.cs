@@ -22,10 +22,13 @@ internal sealed class EventWorkload(Simulation world, Clients clients) : Workloa
 
     /// <summary>Counts the completed instances of single events that lack exactly one successful run.</summary>
     private const string Unlisted = """
-        SELECT COUNT(*) FROM iridium_program p WHERE name LIKE 'desk/iridium.event-%' AND ended_at IS NOT NULL
+        SELECT (SELECT COUNT(*) FROM iridium_program p WHERE name LIKE 'desk/iridium.event-%' AND ended_at IS NOT NULL
             AND failures = 0 AND calls > 0
             AND (SELECT COUNT(*) FROM iridium_run r WHERE r.tenant = p.tenant AND r.program = p.name
-                AND r.status = 'succeeded') <> 1
+                AND r.status = 'succeeded') <> 1)
+            + (SELECT COUNT(*) FROM iridium_run k WHERE packed_instance IS NOT NULL
+                AND (SELECT COUNT(*) FROM iridium_run r WHERE r.tenant = k.tenant AND r.program = k.program
+                    AND r.status = 'succeeded') <> 1)
         """;
 
     private const int MaxPrograms = 7;

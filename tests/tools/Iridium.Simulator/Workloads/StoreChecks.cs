@@ -20,6 +20,7 @@ internal sealed class StoreChecks(Simulation world, Clients clients)
             + (SELECT COUNT(*) FROM (
                 SELECT instance FROM iridium_journal UNION SELECT instance FROM iridium_snapshot
                 UNION SELECT instance FROM iridium_output UNION SELECT instance FROM iridium_call
+                UNION SELECT instance FROM iridium_pending
                 EXCEPT SELECT instance FROM iridium_program EXCEPT SELECT instance FROM iridium_tombstone))
         """;
     private const string Nodes = "SELECT COUNT(*) FROM iridium_node WHERE is_removed = FALSE";
