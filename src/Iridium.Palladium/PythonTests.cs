@@ -107,7 +107,7 @@ internal sealed class PythonTests(PythonScript script, PythonModule source)
             yield return new TestOutcome(AllTests, null, null, "") { Skipped = reason };
             yield break;
         }
-        List<TestCase> tests = all.Call<List<TestCase>>("collect", cancellationToken, FindDeclaredTests());
+        List<TestCase> tests = ReadTests(all.Call<object?>("collect", cancellationToken, FindDeclaredTests()));
         tests.RemoveAll(test => isChosen?.Invoke(test.Name) == false);
         string problems = string.Join('\n', from test in tests where test.Problem is not null select test.Problem);
         if (problems.Length > 0)
@@ -185,5 +185,18 @@ internal sealed class PythonTests(PythonScript script, PythonModule source)
         {
             return new TestOutcome(test.Name, ended.Message, null, output.ToString());
         }
+    }
+
+    /// <remarks>The serializer would convert a tuple by reflection, for which a native worker has no code.</remarks>
+    private static List<TestCase> ReadTests(object? rows)
+    {
+        return rows is List<object?> list ? list.ConvertAll(Read) : throw Invalid();
+
+        static TestCase Read(object? row) =>
+            row is List<object?> and [string name, List<object?> path, long number, var problem]
+                ? (name, [.. path.Cast<string>()], (int)number, (string?)problem)
+                : throw Invalid();
+
+        static InvalidCastException Invalid() => new("The tests have changed the module that collects them.");
     }
 }

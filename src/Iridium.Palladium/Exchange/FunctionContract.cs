@@ -12,13 +12,15 @@ namespace Iridium.Palladium.Exchange;
 /// <summary>A parameter of a host function, or a field of a record.</summary>
 /// <param name="Type">As in a stub; null if it was not recorded.</param>
 /// <param name="Default">As in a stub, or JSON for a field of an event; null if it is required.</param>
-/// <param name="Source">The property of a field, in the contract of a function that this process has.</param>
-internal readonly record struct ContractMember(
-    string? Type,
-    string? Default,
-    string[]? FormerNames = null,
-    [property: JsonIgnore] MemberInfo? Source = null
-);
+internal readonly record struct ContractMember(string? Type, string? Default, string[]? FormerNames = null)
+{
+    /// <summary>The property of a field, in the contract of a function that this process has. JSON omits it.</summary>
+    internal MemberInfo? Source { get; init; }
+}
+
+/// <summary>Converts contracts without reflection, for which a native worker has no code.</summary>
+[JsonSerializable(typeof(FunctionContract), GenerationMode = JsonSourceGenerationMode.Metadata)]
+internal sealed partial class ContractJson : JsonSerializerContext;
 
 /// <summary>All that a version can rely on when it calls a host function, or gets a declared event.</summary>
 /// <remarks>
@@ -34,6 +36,8 @@ internal sealed class FunctionContract
             Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
             RespectNullableAnnotations = true,
         };
+
+    private static JsonTypeInfo<FunctionContract> Shape => field ??= new ContractJson(new(Json)).FunctionContract;
 
     public string[]? FormerNames { get; init; }
 
@@ -55,7 +59,7 @@ internal sealed class FunctionContract
 
     /// <summary>The JSON, on one line.</summary>
     [JsonIgnore]
-    public string Text => field ??= JsonSerializer.Serialize(this, Json);
+    public string Text => field ??= JsonSerializer.Serialize(this, Shape);
 
     public static FunctionContract Of(HostFunction function, ValueWriter writer)
     {
@@ -139,7 +143,7 @@ internal sealed class FunctionContract
         try
         {
             if (signature.IndexOf("\n{", StringComparison.Ordinal) is >= 0 and var start)
-                return JsonSerializer.Deserialize<FunctionContract>(signature.AsSpan(start), Json);
+                return JsonSerializer.Deserialize(signature.AsSpan(start), Shape);
             Members parameters = [];
             foreach (DeclaredParameter one in DeclaredParameter.Parse(signature))
                 parameters[one.IsRest ? $"*{one.Name}" : one.Name] = new ContractMember(Type: null, one.Default);
@@ -166,7 +170,7 @@ internal sealed class FunctionContract
                     $"Two members of {type.Name} have the name or the former name '{taken}'. Rename the new one."
                 );
             names.UnionWith(former);
-            renamed[name] = new ContractMember(Type: null, Default: null, OrNull(former), source);
+            renamed[name] = new ContractMember(Type: null, Default: null, OrNull(former)) { Source = source };
         }
         return renamed;
     }

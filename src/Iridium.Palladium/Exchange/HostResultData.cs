@@ -59,7 +59,7 @@ internal sealed record HostResultData(byte[]? Value, string Type, string Message
     public static HostResultData OfTimer(string program, long number) => Of((Value)new TimerObject(program, number));
 
     /// <param name="program">The program that has set the timers.</param>
-    /// <param name="timers">The number of each, and an object whose properties describe it.</param>
+    /// <param name="timers">The number of each, and the fields that describe it.</param>
     public static HostResultData OfTimers(string program, IEnumerable<(long Number, object Description)> timers)
     {
         var heap = Heap.Unlimited();
@@ -73,6 +73,7 @@ internal sealed record HostResultData(byte[]? Value, string Type, string Message
     }
 
     /// <summary>Converts a .NET object with the default naming.</summary>
+    /// <remarks>A native worker cannot list an object's properties, so pass a dictionary for a record.</remarks>
     public static HostResultData OfObject(object value) =>
         Of(ValueReader.For(Naming.Default).Read(Heap.Unlimited(), value));
 

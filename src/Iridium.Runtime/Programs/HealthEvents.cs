@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Iridium.Palladium;
 
 namespace Iridium.Runtime.Programs;
@@ -13,22 +14,27 @@ internal static class HealthEvents
             EventNames.Failing,
             deployment,
             depth,
-            new
+            new()
             {
-                deployment,
-                group,
-                Exception = type.AsStored(),
-                File = place.File.AsStored(),
-                place.Line,
+                ["deployment"] = deployment,
+                ["group"] = group,
+                ["exception"] = type.AsStored(),
+                ["file"] = place.File.AsStored(),
+                ["line"] = place.Line,
             }
         );
 
     /// <param name="depth">That of the failure which has been closed.</param>
     public static StoredEvent Recovered(string deployment, int depth) =>
-        Create(EventNames.Recovered, deployment, depth, new { deployment });
+        Create(EventNames.Recovered, deployment, depth, new() { ["deployment"] = deployment });
 
     public static StoredEvent NearlyFull(long storedBytes, long maxStoredBytes) =>
-        Create(EventNames.NearlyFull, subject: "", depth: 0, new { storedBytes, maxStoredBytes });
+        Create(
+            EventNames.NearlyFull,
+            subject: "",
+            depth: 0,
+            new() { ["stored_bytes"] = storedBytes, ["max_stored_bytes"] = maxStoredBytes }
+        );
 
     /// <summary>Returns whether an event is kept from a deployment that subscribes to its type.</summary>
     /// <remarks>Other loops end with a failure. Here, that failure would cause the next event.</remarks>
@@ -36,7 +42,7 @@ internal static class HealthEvents
         published.Type is EventNames.Failing or EventNames.Recovered
         && (published.Subject == deployment || published.Depth >= StoredEvent.MaxDepth);
 
-    private static StoredEvent Create(string type, string subject, int depth, object data) =>
+    private static StoredEvent Create(string type, string subject, int depth, JsonObject data) =>
         new()
         {
             Type = type,

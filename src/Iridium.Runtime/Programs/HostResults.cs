@@ -9,12 +9,12 @@ internal static class HostResults
     /// <summary>Returns the result of <c>info()</c>.</summary>
     public static HostResultData OfInfo(string tenant, string deployment, string? key, int version) =>
         HostResultData.OfObject(
-            new
+            new Dictionary<string, object?>
             {
-                Tenant = tenant,
-                Deployment = deployment,
-                Key = key,
-                Version = version,
+                ["tenant"] = tenant,
+                ["deployment"] = deployment,
+                ["key"] = key,
+                ["version"] = version,
             }
         );
 

@@ -327,7 +327,7 @@ internal sealed class ProgramRuntime
             level = parsed.SelectMany(entry => entry.Records).Max(recorded => recorded.EngineChanged?.Level) ?? 0;
             level = Math.Max(level, state.Identity.Engine.Level);
             // Protobuf skips what it does not know, and the program would continue without that record or that state.
-            if (level > Compatibility.Level && parsed.Append<IMessage>(state).Any(HasUnknownFields))
+            if (level > Compatibility.Level && (HasUnknownFields(state) || parsed.Any(HasUnknownFields)))
                 throw new InvalidDataException("It has data that this release does not know.");
             long sequenceNr = stored.Snapshot?.SequenceNr ?? 0;
             var runtime = new ProgramRuntime(context.For(state.Identity), state, sequenceNr, stored.OutputEnd);
@@ -345,8 +345,12 @@ internal sealed class ProgramRuntime
             throw new ReplayDivergenceException(message, level);
         }
 
-        static bool HasUnknownFields(IMessage message) =>
-            !message.Equals(message.Descriptor.Parser.WithDiscardUnknownFields(true).ParseFrom(message.ToByteArray()));
+        static bool HasUnknownFields<T>(T message)
+            where T : IMessage<T>, new()
+        {
+            MessageParser<T> parser = new MessageParser<T>(() => new T()).WithDiscardUnknownFields(true);
+            return !message.Equals(parser.ParseFrom(message.ToByteArray()));
+        }
     }
 
     /// <summary>

@@ -91,15 +91,15 @@ internal sealed class ProgramTimers(ProgramId id, ProgramClock clock, Schedule s
             select (
                 timer.Number,
                 (object)
-                    new
+                    new Dictionary<string, object?>
                     {
-                        Program = timer.Program.Length > 0 ? timer.Program : id.Name,
+                        ["program"] = timer.Program.Length > 0 ? timer.Program : id.Name,
                         // A test's timer has the module before the function.
-                        Function = timer.Call.Function.Split(':')[^1],
-                        Due = clock.ToWall(timer.Due),
-                        Name = rule is { HasName: true } ? rule.Name : null,
-                        Cron = rule is { Interval: 0 } ? rule.Expression : null,
-                        Every = rule is { Interval: > 0 } ? TimeSpan.FromMicroseconds(rule.Interval) : (TimeSpan?)null,
+                        ["function"] = timer.Call.Function.Split(':')[^1],
+                        ["due"] = clock.ToWall(timer.Due),
+                        ["name"] = rule is { HasName: true } ? rule.Name : null,
+                        ["cron"] = rule is { Interval: 0 } ? rule.Expression : null,
+                        ["every"] = rule is { Interval: > 0 } ? TimeSpan.FromMicroseconds(rule.Interval) : null,
                     }
             )
         );

@@ -107,13 +107,13 @@ internal sealed class TestEnvironment : VirtualEnvironment
 
     private HostResultData TakeFailures()
     {
-        var failures = _cluster.Failures.ConvertAll(one => new
+        var failures = _cluster.Failures.ConvertAll(one => new Dictionary<string, object?>
         {
-            one.Program,
-            one.Failure.Function,
-            one.Failure.Type,
-            one.Failure.Message,
-            one.Failure.Traceback,
+            ["program"] = one.Program,
+            ["function"] = one.Failure.Function,
+            ["type"] = one.Failure.Type,
+            ["message"] = one.Failure.Message,
+            ["traceback"] = one.Failure.Traceback,
         });
         _cluster.Failures.Clear();
         return HostResultData.OfObject(failures);
