@@ -19,7 +19,8 @@ jobs:
     uses: ./.github/workflows/audit.yml
 
   pack:
-    runs-on: ubuntu-latest
+    # The native worker needs a glibc that is as new as the one that it was linked with.
+    runs-on: ubuntu-22.04
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
@@ -30,8 +31,14 @@ jobs:
         run: scripts/dev/release-notes "${GITHUB_REF_NAME#v}" >"$RUNNER_TEMP/notes.md"
       - name: Pack
         run: |
-          dotnet pack -o "$RUNNER_TEMP/packages" -p:ContinuousIntegrationBuild=true \
-            "-p:RepositoryFilesUrl=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME"
+          worker=$RUNNER_TEMP/iridium-worker
+          options=(-p:ContinuousIntegrationBuild=true "-p:RepositoryFilesUrl=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME")
+          dotnet build -c Release "${options[@]}"
+          scripts/dev/native-worker src/Iridium.Node/bin/Release/net10.0 "$worker"
+          dotnet pack --no-build -o "$RUNNER_TEMP/packages" "-p:NativeWorker=$worker" "${options[@]}"
+          rm "$RUNNER_TEMP"/packages/iridium.[0-9]*
+          dotnet restore src/Iridium.Node -p:PackPrecompiled=true -p:PublishReadyToRun=true
+          dotnet pack src/Iridium.Node --no-restore -o "$RUNNER_TEMP/packages" -p:PackPrecompiled=true "${options[@]}"
       - name: Write the bills of materials
         run: scripts/dev/sbom "$RUNNER_TEMP/packages"
       - uses: actions/upload-artifact@v4

@@ -359,7 +359,7 @@ public sealed class IsolationOptions
     /// The number of workers that run at once, if the memory allows that many. Further tenants wait in turn.
     /// </summary>
     [Range(1, int.MaxValue)]
-    public int MaxWorkers { get; set; } = 256;
+    public int MaxWorkers { get; set; } = 512;
 
     /// <summary>
     /// How long a worker without programs is kept. Less saves memory; more spares a returning tenant the start of a

@@ -23,6 +23,9 @@ public sealed record WorkerDescription
     /// <summary>The number of its active programs.</summary>
     public int Programs { get; init; }
 
+    /// <summary>Whether it is a native worker, which starts sooner than a managed one, but has no JIT.</summary>
+    public bool IsNative { get; init; }
+
     /// <summary>Whether it has finished starting.</summary>
     public bool IsReady { get; init; }
 

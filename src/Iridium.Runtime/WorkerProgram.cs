@@ -1,10 +1,10 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
-using Iridium.Palladium.Code;
 using Iridium.Runtime.Confinement;
 using Iridium.Runtime.Programs;
 using Iridium.Runtime.Wire;
 using Iridium.Runtime.Workers;
+using Iridium.Vm.Jit;
 using Microsoft.Win32.SafeHandles;
 
 namespace Iridium.Runtime;
@@ -18,7 +18,15 @@ internal static class WorkerProgram
     /// <summary>The exit code of a worker that has reached the limit of its heap.</summary>
     public const int OutOfMemoryCode = 75;
 
-    public static int Main()
+    /// <summary>Identifies the assemblies that a worker consists of. A native worker keeps their ids.</summary>
+    public static string Build =>
+        $"{Engine.Current.ToText()} {typeof(WorkerProgram).Module.ModuleVersionId} "
+        + $"{typeof(ProgramId).Module.ModuleVersionId}";
+
+    public static int Main() => Run(WorkerWarmUp.PrepareManaged);
+
+    /// <param name="prepare">Runs before any code of the VM, while the process can still open files.</param>
+    public static int Run(Action<WorkerSettings> prepare)
     {
         if (Environment.GetEnvironmentVariable(WorkerSettings.Variable) is not { } text)
         {
@@ -28,6 +36,7 @@ internal static class WorkerProgram
         var settings = WorkerSettings.Parse(text);
         string? unconfined = LinuxConfinement.Obstacle
             ?? LinuxConfinement.Restrict(settings.Parent, settings.AddressSpaceBytes);
+        prepare(settings);
         Serve(settings, unconfined);
         return 0;
     }
@@ -36,18 +45,14 @@ internal static class WorkerProgram
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static void Serve(WorkerSettings settings, string? unconfined)
     {
-        // This builds Python's library on another core, and a confined process could not start the thread for it.
-        ProgramCompiler.WarmUp();
         var input = new BufferedStream(OpenStandardStream(isInput: true), 64 << 10);
         var output = new AnswerStream(OpenStandardStream(isInput: false), settings.MaxFrameBytes);
         // Elsewhere than on Linux, a worker receives the Ctrl+C that is meant for its node.
         if (!OperatingSystem.IsLinux())
             Console.CancelKeyPress += (_, pressed) => pressed.Cancel = true;
-        WorkerWarmUp.LoadCode();
-        if (settings.IsSpare)
-            WorkerWarmUp.RunCall(settings.UsesJit);
         Action? lowerPriority = OperatingSystem.IsLinux() ? LinuxConfinement.YieldToCalls : null;
-        var server = new RuntimeServer(settings.Threads, settings.UsesJit, output.Write, lowerPriority);
+        bool usesJit = settings.UsesJit && JitEngine.IsSupported;
+        var server = new RuntimeServer(settings.Threads, usesJit, output.Write, lowerPriority);
         if (LinuxConfinement.Obstacle is null)
             unconfined = LinuxConfinement.InstallFilter() ?? unconfined;
         output.Write(new Answer(0, new WorkerReady(Engine.Current.ToText(), unconfined)), hasMore: false);

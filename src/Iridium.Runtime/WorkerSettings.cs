@@ -17,6 +17,9 @@ internal sealed record WorkerSettings(int Parent, int Threads, bool UsesJit, lon
     /// </summary>
     public bool IsSpare { get; init; }
 
+    /// <summary>Whether the native worker is preferred. It starts sooner and is smaller, but has no JIT.</summary>
+    public bool IsNative { get; init; }
+
     /// <summary>The address space that .NET reserves for its heap. The heap needs gaps, to compact itself.</summary>
     private long HeapRangeBytes => HeapBytes + HeapBytes / 2;
 
@@ -61,7 +64,8 @@ internal sealed record WorkerSettings(int Parent, int Threads, bool UsesJit, lon
             // The filter hides the machine's free memory. The collector would often take it for full, and work far
             // harder.
             ["DOTNET_GCTotalPhysicalMemory"] = $"{AddressSpaceBytes:X}",
-            ["DOTNET_GCgen0size"] = $"{16 << 20:X}",
+            // With 4 MiB, a native worker would collect its new library before its first event.
+            ["DOTNET_GCgen0size"] = $"{(IsNative ? 8 : 16) << 20:X}",
             // A worker has its application's runtimeconfig.json, but scripts must not pay for extra collections.
             ["DOTNET_GCConserveMemory"] = "0",
             ["DOTNET_GCLOHThreshold"] = $"{1 << 20:X}",
@@ -72,6 +76,8 @@ internal sealed record WorkerSettings(int Parent, int Threads, bool UsesJit, lon
             ["DOTNET_EnableWriteXorExecute"] = "0",
             ["DOTNET_gcServer"] = "0",
             ["DOTNET_gcConcurrent"] = "0",
+            // By default, each worker would optimize all the code of an event after 30 of them.
+            ["DOTNET_TC_CallCountThreshold"] = $"{1000:X}",
             // The thread that optimizes hot methods must not end when it is idle, because it could not be started
             // again.
             ["DOTNET_TC_BackgroundWorkerTimeoutMs"] = "7FFFFFFF",

@@ -2,6 +2,7 @@ using System.IO.Compression;
 using System.Reflection;
 using System.Security.Cryptography;
 using Iridium.Palladium;
+using Iridium.Palladium.Code;
 using Iridium.Runtime.Programs;
 using Iridium.Runtime.Protocol;
 using Iridium.Runtime.Wire;
@@ -24,9 +25,21 @@ internal static class WorkerWarmUp
         """;
 
     /// <summary>Loads everything that a worker can ever need, because a confined process cannot open a file.</summary>
-    public static void LoadCode()
+    public static void PrepareManaged(WorkerSettings settings)
     {
+        // This builds Python's library on another core, and a confined process could not start the thread for it.
+        ProgramCompiler.WarmUp(buildsPrelude: false);
         LoadReferences(typeof(WorkerWarmUp).Assembly, []);
+        LoadNativeLibraries();
+        if (settings.IsSpare)
+            RunCall(settings.UsesJit);
+    }
+
+    /// <summary>Does the same for a native worker, which has no code to load or to compile.</summary>
+    public static void PrepareNative(string[] literals)
+    {
+        Vm.Values.LibraryStrings.InternLiterals(literals);
+        ProgramCompiler.WarmUp(buildsPrelude: false);
         LoadNativeLibraries();
     }
 
@@ -57,7 +70,7 @@ internal static class WorkerWarmUp
     }
 
     /// <summary>Runs the code of a call once, so that a spare worker answers its first call quickly.</summary>
-    public static void RunCall(bool usesJit)
+    private static void RunCall(bool usesJit)
     {
         IEngine engine = usesJit ? new JitEngine(_ => { }) : Interpreter.Instance;
         var images = new ImageCache();

@@ -22,6 +22,8 @@ internal sealed class WorkerSeat(Activation activation, WorkerPool pool, IActorR
 
     public bool IsPinned => !activation.IsNamed;
 
+    public bool NeedsJit => IsPinned && activation.Template.ProgramKind != ProgramKind.Interactive;
+
     public bool IsBusy { get; set; } = true;
 
     /// <summary>Whether the tenant's isolation or memory limit has changed since the activation began.</summary>

@@ -201,9 +201,17 @@ internal static partial class Log
     public static partial void WorkersUnconfined(this ILogger logger, string reason);
 
     [LoggerMessage(
+        83,
+        LogLevel.Warning,
+        "The native worker {Path} cannot be used, so this node uses managed workers, which start more slowly. Publish "
+            + "the application again, or use a system with a newer glibc. {Problem}"
+    )]
+    public static partial void NativeWorkerUnusable(this ILogger logger, string path, string problem);
+
+    [LoggerMessage(
         82,
         LogLevel.Warning,
-        "{Count} workers are waiting to start, the first for {Seconds} s. This node starts {Cores} at a time, and runs "
+        "{Count} workers are waiting to start, the first for {Seconds} s. This node has {Cores} cores, and runs "
             + "at most {MaxWorkers} (iridium.isolation.max-workers) in {Mebibytes} MiB. Add cores or memory, raise "
             + "that setting, or let small tenants share a worker"
     )]

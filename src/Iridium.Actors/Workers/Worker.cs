@@ -87,6 +87,7 @@ internal sealed class Worker(int maxFrameBytes)
     private IWorkerTransport? _transport;
     private long _lastId;
     private bool _runsOneAlone;
+    private bool _needsJit;
 
     private sealed record Pending(WorkerMessage Message, AnswerHandler? Handler, bool IsAlone)
     {
@@ -184,6 +185,7 @@ internal sealed class Worker(int maxFrameBytes)
                 throw new InvalidDataException("It answered a request that it had not received.");
             Invariant.Require(!_runsOneAlone || _sent.Count == 0, "No request runs beside one that must run alone.");
             _runsOneAlone = false;
+            _needsJit |= answer.NeedsJit;
             if (cpuTime > TimeSpan.Zero)
                 CollectionsMarshal.GetValueRefOrAddDefault(_nodeTime ??= [], pending.Message.Tenant, out _) += cpuTime;
             hasSent = SendWaiting();
@@ -210,6 +212,13 @@ internal sealed class Worker(int maxFrameBytes)
     {
         lock (_lock)
             return Interlocked.Exchange(ref _nodeTime, null);
+    }
+
+    /// <summary>Returns whether an answer since the previous call had <see cref="Answer.NeedsJit"/>.</summary>
+    public bool TakeNeedForJit()
+    {
+        lock (_lock)
+            return Interlocked.Exchange(ref _needsJit, false);
     }
 
     public Load ReadLoad()

@@ -17,6 +17,12 @@ internal sealed class WorkerActor : ReceiveActor
     /// <summary>A worker without requests is measured at every this many inspections.</summary>
     private const int IdleInspections = 8;
 
+    /// <summary>
+    /// A worker that has had neither requests nor CPU time is inspected this many times less often. A node can have
+    /// hundreds of those.
+    /// </summary>
+    private const int RestFactor = 4;
+
     /// <summary>An untrusted worker can write to standard error without end, so only the start is kept.</summary>
     private const int MaxErrorCharacters = 500;
 
@@ -32,6 +38,8 @@ internal sealed class WorkerActor : ReceiveActor
     private Process? _process;
     private TimeSpan? _cpuWhenReady;
     private long _inspections;
+    private long _requests;
+    private bool _isResting;
     private bool _isCounted;
 
     public WorkerActor(Start start, WorkerPool pool)
@@ -195,7 +203,8 @@ internal sealed class WorkerActor : ReceiveActor
     /// The ticks of a periodic timer would pile up while the node is behind, and then count as time in which the worker
     /// did nothing. This delay ends on the thread pool, so inspections stop whenever the worker's pipes are not served.
     /// </remarks>
-    private void ScheduleInspection() => Task.Delay(WorkerWatch.Interval).PipeTo(Self, success: () => new Inspect());
+    private void ScheduleInspection() =>
+        Task.Delay(WorkerWatch.Interval * (_isResting ? RestFactor : 1)).PipeTo(Self, success: () => new Inspect());
 
     private void OnInspect()
     {
@@ -216,10 +225,14 @@ internal sealed class WorkerActor : ReceiveActor
         Worker.Load load = Worker.ReadLoad();
         bool isDue = load.Oldest != 0 || _inspections % IdleInspections == 0;
         _inspections++;
+        bool isUnused = load.Oldest == 0 && load.Requests == _requests;
+        _requests = load.Requests;
+        _isResting &= isUnused;
         if (!isDue)
             return null;
         _process!.Refresh();
         TimeSpan cpu = _process.TotalProcessorTime;
+        _isResting = isUnused && cpu == _cpuWhenReady + Worker.CpuTime;
         _cpuWhenReady ??= cpu;
         long bytes = PrivateBytesOf(_process);
         Telemetry.WorkerCpuTime.Add((cpu - _cpuWhenReady.Value - Worker.CpuTime).TotalSeconds);

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using Iridium.Actors.Diagnostics;
 using Iridium.Runtime;
+using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Workers;
 
@@ -10,7 +12,7 @@ namespace Iridium.Actors.Workers;
 /// Linux kills a worker when the thread that started it ends, so all are started by one thread that lives as long as
 /// the node. On Windows, that thread holds a job object for the same purpose.
 /// </remarks>
-internal sealed class WorkerLauncher(string configuredPath) : IDisposable
+internal sealed class WorkerLauncher(string configuredPath, ILogger? logger = null) : IDisposable
 {
     private const string ExtractionVariable = "DOTNET_BUNDLE_EXTRACT_BASE_DIR";
 
@@ -31,6 +33,10 @@ internal sealed class WorkerLauncher(string configuredPath) : IDisposable
     private readonly BlockingCollection<Action> _starts = [];
     private Thread? _thread;
     private WindowsJob? _job;
+    private bool _hasTriedNative;
+
+    /// <summary>The native worker's executable; null if there is none, or once it has failed its trial.</summary>
+    public string? NativePath { get; set; } = configuredPath.Length == 0 ? NativeWorker.Find() : null;
 
     /// <summary>Lets a test change how a worker is started.</summary>
     public Action<ProcessStartInfo>? Starting { get; set; }
@@ -96,6 +102,7 @@ internal sealed class WorkerLauncher(string configuredPath) : IDisposable
 
     private Process Start(WorkerSettings settings)
     {
+        settings = settings with { IsNative = settings.IsNative && CanStartNative(settings) };
         if (!OperatingSystem.IsWindows())
             return Process.Start(Describe(settings))!;
         _job ??= WindowsJob.Create();
@@ -103,6 +110,17 @@ internal sealed class WorkerLauncher(string configuredPath) : IDisposable
         Process process = Process.Start(Describe(settings))!;
         _job.Add(process);
         return process;
+    }
+
+    private bool CanStartNative(WorkerSettings settings)
+    {
+        if (NativePath is { } path && !_hasTriedNative && NativeWorker.FindProblem(Describe(settings)) is { } problem)
+        {
+            logger?.NativeWorkerUnusable(path, Log.Escape(problem));
+            NativePath = null;
+        }
+        _hasTriedNative = true;
+        return NativePath is not null;
     }
 
     private ProcessStartInfo Describe(WorkerSettings settings)
@@ -128,7 +146,10 @@ internal sealed class WorkerLauncher(string configuredPath) : IDisposable
         }
         foreach ((string name, string value) in settings.ToEnvironment())
             start.Environment[name] = value;
-        ChooseProgram(start);
+        if (settings.IsNative)
+            NativeWorker.Choose(start, NativePath!);
+        else
+            ChooseProgram(start);
         Starting?.Invoke(start);
         return start;
     }

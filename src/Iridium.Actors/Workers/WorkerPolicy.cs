@@ -30,6 +30,8 @@ internal class WorkerState
 
     public long Bytes { get; set; }
 
+    public bool IsNative { get; set; }
+
     /// <summary>Whether it has an unnamed script, which an eviction would lose.</summary>
     public bool IsPinned { get; set; }
 
@@ -45,7 +47,7 @@ internal class WorkerState
 /// worker is evicted only when it is idle, or has had a whole turn.
 /// </remarks>
 /// <param name="maxBytes">The real memory that all workers together may use.</param>
-/// <param name="maxStarts">How many may be starting at once.</param>
+/// <param name="maxStarts">How many managed workers may be starting at once.</param>
 internal sealed class WorkerPolicy(int maxWorkers, long maxBytes, int maxStarts)
 {
     /// <summary>
@@ -61,10 +63,19 @@ internal sealed class WorkerPolicy(int maxWorkers, long maxBytes, int maxStarts)
     public const long IdleMilliseconds = 250;
 
     /// <summary>
-    /// A worker counts as at least this large, because it is admitted before it can be measured, and then grows. The
-    /// benchmark `automations` prints the size of a worker that handles events.
+    /// A managed worker counts as at least this large, because it is admitted before it can be measured, and then
+    /// grows. The benchmark `automations` prints the size of a worker that handles events.
     /// </summary>
     public const long MinBytes = 48 << 20;
+
+    /// <summary>The same for a native worker.</summary>
+    public const long MinNativeBytes = 16 << 20;
+
+    /// <summary>
+    /// How many native starts count as one managed start. They take little CPU time, but on a busy machine each waits
+    /// long for its share of a core, so one per core would not keep up with the queue (benchmark `automations`).
+    /// </summary>
+    public const int NativeStarts = 4;
 
     /// <summary>Allows a chain of three tenants that wait for each other, on a node with room for one.</summary>
     public const int MaxExtra = 2;
@@ -77,10 +88,15 @@ internal sealed class WorkerPolicy(int maxWorkers, long maxBytes, int maxStarts)
         var queue = new Queue<WorkerState>(
             workers.Where(one => one.Phase == WorkerPhase.Waiting && one.Since <= now).OrderBy(one => one.Since)
         );
-        int starts = maxStarts - workers.Count(one => one.Phase == WorkerPhase.Starting || IsWarmingUp(one, now));
-        for (; starts > 0 && queue.Count > 0 && HasRoom(workers, now); starts--)
+        int capacity = maxStarts * NativeStarts;
+        capacity -= workers.Where(one => one.Phase == WorkerPhase.Starting || IsWarmingUp(one, now)).Sum(CostOf);
+        while (queue.Count > 0 && capacity >= CostOf(queue.Peek()) && HasRoom(workers, now))
+        {
+            capacity -= CostOf(queue.Peek());
             Move(queue.Dequeue(), WorkerPhase.Starting);
-        if (starts > 0 && queue.Count > 0 && NeedsExtra(workers, now))
+        }
+        int starts = queue.Count > 0 ? capacity / CostOf(queue.Peek()) : 0;
+        if (starts > 0 && NeedsExtra(workers, now))
         {
             // What a host function waits for was needed after that function began, so it is at the end of the queue.
             WorkerState last = queue.Last();
@@ -110,6 +126,8 @@ internal sealed class WorkerPolicy(int maxWorkers, long maxBytes, int maxStarts)
     /// <summary>Returns whether one more process is within the limits.</summary>
     public bool HasRoom(IEnumerable<WorkerState> workers, long now) => Fits(Measure(workers, now), more: 1);
 
+    private static int CostOf(WorkerState start) => start.IsNative ? 1 : NativeStarts;
+
     private static bool IsIdle(WorkerState worker, long now) => now - worker.UsedAt >= IdleMilliseconds;
 
     private static bool HasLastedTurn(WorkerState worker, long now) => now - worker.Since >= TurnMilliseconds;
@@ -118,9 +136,9 @@ internal sealed class WorkerPolicy(int maxWorkers, long maxBytes, int maxStarts)
     private static bool HasHadTurn(WorkerState worker, long now) =>
         HasLastedTurn(worker, now) && (worker.Served >= TurnMilliseconds || now - worker.Since >= MaxTurnMilliseconds);
 
-    /// <summary>.NET compiles a worker's code during its first requests, which is as costly as its start.</summary>
+    /// <summary>.NET compiles a managed worker's code during its first requests, which prolongs its start.</summary>
     private static bool IsWarmingUp(WorkerState worker, long now) =>
-        worker is { Phase: WorkerPhase.Running, IsComputing: true, Served: < TurnMilliseconds / 2 }
+        worker is { Phase: WorkerPhase.Running, IsNative: false, IsComputing: true, Served: < TurnMilliseconds / 2 }
         && !HasLastedTurn(worker, now);
 
     /// <summary>An eviction waits for host functions, and one may have called a tenant that is in the queue.</summary>
@@ -155,8 +173,9 @@ internal sealed class WorkerPolicy(int maxWorkers, long maxBytes, int maxStarts)
             .FirstOrDefault();
     }
 
+    /// <remarks>The next worker may be a managed one.</remarks>
     private bool Fits((int Count, long Bytes) used, int more) =>
-        used.Count + more <= maxWorkers && used.Bytes + more * Charge(0) <= maxBytes;
+        used.Count + more <= maxWorkers && used.Bytes + more * Charge(MinBytes) <= maxBytes;
 
     /// <remarks>
     /// Workers that stay pinned beyond their turn count for half of each limit at most. Otherwise a few tenants could
@@ -168,7 +187,7 @@ internal sealed class WorkerPolicy(int maxWorkers, long maxBytes, int maxStarts)
             .Where(one => one.Phase != WorkerPhase.Waiting && !one.IsExtra)
             .ToLookup(
                 one => one is { IsPinned: true, Phase: WorkerPhase.Running } && HasHadTurn(one, now),
-                one => Charge(one.Bytes)
+                one => Charge(Math.Max(one.Bytes, one.IsNative ? MinNativeBytes : MinBytes))
             );
         return (
             byPinned[false].Count() + Math.Min(byPinned[true].Count(), maxWorkers / 2),
@@ -180,5 +199,5 @@ internal sealed class WorkerPolicy(int maxWorkers, long maxBytes, int maxStarts)
     /// One worker counts for half of the memory at most. Its programs are passivated by their own budget, and would
     /// only fill its successor again. If the machine then runs out of memory, the kernel kills the largest worker.
     /// </remarks>
-    private long Charge(long bytes) => Math.Min(Math.Max(bytes, MinBytes), maxBytes / 2);
+    private long Charge(long bytes) => Math.Min(bytes, maxBytes / 2);
 }

@@ -12,6 +12,9 @@ internal interface IWorkerUser
     /// <summary>Whether its state exists only in the worker, which is then never stopped to make room.</summary>
     bool IsPinned { get; }
 
+    /// <summary>Whether it must begin in a managed worker, because it may compute a lot and cannot move.</summary>
+    bool NeedsJit { get; }
+
     /// <summary>Whether it has work for the worker, or is about to have some.</summary>
     bool IsBusy { get; }
 
@@ -39,6 +42,9 @@ internal sealed class WorkerPool(
     /// <summary>Trimming runs a blocking garbage collection, so a brief pause in work must not trigger it.</summary>
     private const long TrimAfterMilliseconds = 10_000;
 
+    /// <summary>A smaller native worker has little to return, for a sixth of the CPU time of its start.</summary>
+    private const long MinTrimmedBytes = 12 << 20;
+
     /// <summary>Tools hold no state worth keeping, and are used in bursts.</summary>
     private const long ToolsIdleMilliseconds = 60_000;
 
@@ -54,6 +60,9 @@ internal sealed class WorkerPool(
     private readonly Dictionary<WorkerKey, Entry> _leaving = [];
     private readonly Dictionary<Worker, Entry> _all = [];
     private readonly Dictionary<WorkerKey, Deaths> _deaths = [];
+
+    /// <summary>When each key last needed the JIT. It gets managed workers for the idle timeout.</summary>
+    private readonly Dictionary<WorkerKey, long> _neededJitAt = [];
     private readonly TaskCompletionSource<Action<WorkerActor.Start>> _supervisor = new();
     private readonly long? _addressSpaceLimit = LinuxConfinement.AddressSpaceLimit;
     private Entry? _spare;
@@ -78,7 +87,7 @@ internal sealed class WorkerPool(
 
     public IsolationOptions Options => options;
 
-    public WorkerLauncher Launcher { get; } = new(options.WorkerPath);
+    public WorkerLauncher Launcher { get; } = new(options.WorkerPath, logger);
 
     /// <summary>Lets a test stand between a worker and the node.</summary>
     public Func<Worker, Stream, Stream>? Intercept { get; set; }
@@ -105,6 +114,8 @@ internal sealed class WorkerPool(
     /// <summary>How many programs and requests wait for workers that have not been started.</summary>
     public int WaitingUsers { get; private set; }
 
+    private bool HasNative => Launcher.NativePath is not null;
+
     /// <summary>Sets who creates the <see cref="WorkerActor"/>s. Workers that were needed earlier start then.</summary>
     public void SetSupervisor(Action<WorkerActor.Start> start) => _supervisor.TrySetResult(start);
 
@@ -115,6 +126,8 @@ internal sealed class WorkerPool(
     {
         lock (_lock)
         {
+            if (user.NeedsJit)
+                RequireJit(key);
             if (_current.TryGetValue(key, out Entry? entry) && !entry.Worker.Lost.IsCompleted)
                 return Use(entry, user);
             _current[key] = Assign(key);
@@ -272,6 +285,11 @@ internal sealed class WorkerPool(
                 Maintain(entry, now);
             foreach (WorkerKey key in _deaths.Keys.Where(key => now - _deaths[key].LatestAt > DeathMemoryMilliseconds))
                 _deaths.Remove(key);
+            foreach ((WorkerKey key, long neededAt) in _neededJitAt)
+            {
+                if (now - neededAt > options.IdleTimeout.TotalMilliseconds)
+                    _neededJitAt.Remove(key);
+            }
             // A spare that starts beside a worker which someone waits for would slow that one down.
             bool isAnyStarting = assigned.Any(entry => !entry.Worker.Ready.IsCompleted);
             if (StartProblem is not null)
@@ -296,7 +314,7 @@ internal sealed class WorkerPool(
         Launcher.Dispose();
     }
 
-    private static WorkerDescription Describe(Entry entry)
+    private WorkerDescription Describe(Entry entry)
     {
         Worker worker = entry.Worker;
         WorkerReady? ready = worker.Ready.IsCompleted ? worker.Ready.Result : null;
@@ -309,15 +327,30 @@ internal sealed class WorkerPool(
             CpuTime = worker.CpuTime,
             RunsTools = worker.Key?.Role == WorkerRole.Tools,
             Programs = worker.Key?.Role == WorkerRole.Programs ? entry.Users.Count : 0,
+            IsNative = IsNative(entry),
             IsReady = ready is not null,
             IsConfined = ready is { Unconfined: null },
         };
     }
 
     private WorkerSettings SettingsOf(WorkerKey key) =>
-        new WorkerSettings(Environment.ProcessId, vm.Threads, vm.Jit, key.HeapBytes, key.MaxFrameBytes).Within(
-            _addressSpaceLimit
-        );
+        new WorkerSettings(Environment.ProcessId, vm.Threads, vm.Jit, key.HeapBytes, key.MaxFrameBytes)
+        {
+            IsNative = HasNative && !_neededJitAt.ContainsKey(key),
+        }.Within(_addressSpaceLimit);
+
+    private bool IsNative(Entry entry) => entry.Settings is { IsNative: true } && HasNative;
+
+    /// <summary>Gives a key managed workers from now on.</summary>
+    private void RequireJit(WorkerKey key)
+    {
+        if (!vm.Jit || !HasNative)
+            return;
+        _neededJitAt[key] = environment.Milliseconds;
+        // New users must not join the native worker. Its programs move at the next maintenance.
+        if (_current.GetValueOrDefault(key) is { } entry && IsNative(entry))
+            Retire(entry);
+    }
 
     private Entry Assign(WorkerKey key)
     {
@@ -328,7 +361,7 @@ internal sealed class WorkerPool(
         Invariant.Require(entry.Worker.Key is null, "A worker never serves a second key.");
         entry.Worker.Key = key;
         if (key.IsProcess && !_isDisposed)
-            _spareSettings = SettingsOf(key);
+            _spareSettings = SettingsOf(key) with { IsNative = HasNative };
         return entry;
     }
 
@@ -386,8 +419,12 @@ internal sealed class WorkerPool(
     private Entry[] Observe(long now)
     {
         Entry[] entries = [.. _all.Values.Where(entry => entry.Settings is not null && !entry.Worker.Lost.IsCompleted)];
-        foreach (Entry entry in entries.Where(entry => entry.Phase != WorkerPhase.Waiting))
-            entry.Observe(now);
+        foreach (Entry entry in entries)
+        {
+            entry.IsNative = IsNative(entry);
+            if (entry.Phase != WorkerPhase.Waiting)
+                entry.Observe(now);
+        }
         return entries;
     }
 
@@ -426,6 +463,15 @@ internal sealed class WorkerPool(
         foreach (IWorkerUser user in entry.Users)
             user.Evict();
         StopIfAbandoned(entry);
+    }
+
+    /// <summary>Empties a native worker whose key needs the JIT. A prompt would be lost, so it stays behind.</summary>
+    private static void MoveOut(Entry entry, long now)
+    {
+        if (!entry.Users.Any(user => user.IsPinned))
+            entry.Enter(WorkerPhase.Leaving, now);
+        foreach (IWorkerUser user in entry.Users.Where(user => !user.IsPinned))
+            user.Evict();
     }
 
     private static void StopIfAbandoned(Entry entry)
@@ -499,9 +545,14 @@ internal sealed class WorkerPool(
 
     private void Maintain(Entry entry, long now)
     {
+        WorkerKey key = entry.Worker.Key!;
+        if (entry.Worker.TakeNeedForJit())
+            RequireJit(key);
+        if (entry.Phase == WorkerPhase.Running && IsNative(entry) && _neededJitAt.ContainsKey(key))
+            MoveOut(entry, now);
         long idle = now - entry.UsedAt;
         double maxIdle =
-            entry.Worker.Key!.Role == WorkerRole.Tools
+            key.Role == WorkerRole.Tools
                 ? Math.Min(ToolsIdleMilliseconds, options.IdleTimeout.TotalMilliseconds)
                 : options.IdleTimeout.TotalMilliseconds;
         if (entry.Users.Count == 0 && (entry.IsRetired || idle > maxIdle))
@@ -509,7 +560,7 @@ internal sealed class WorkerPool(
             Retire(entry);
             entry.Worker.End("it was no longer needed");
         }
-        else if (now > entry.TrimAt)
+        else if (now > entry.TrimAt && (!IsNative(entry) || entry.Worker.PrivateBytes >= MinTrimmedBytes))
         {
             entry.TrimAt = null;
             entry.Worker.Notify(new WorkerNotice.Trim());

@@ -132,6 +132,8 @@ internal static class WorkerRequests
     {
         public bool IsPinned => false;
 
+        public bool NeedsJit => false;
+
         public bool IsBusy => true;
 
         public void OnReady() { }

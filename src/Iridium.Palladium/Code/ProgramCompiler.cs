@@ -150,16 +150,18 @@ internal sealed class ProgramCompiler(Func<string, PythonModule?> find, ProgramF
     /// Starts to build the library and the prelude on another core, once per process, so that the first program waits
     /// less.
     /// </summary>
-    public static void WarmUp()
+    /// <param name="buildsPrelude">False if the process may never compile. An image has its own prelude.</param>
+    public static void WarmUp(bool buildsPrelude = true)
     {
         if (Interlocked.Exchange(ref _isWarmingUp, true))
             return;
         // A failure is reported to the thread that needs the result.
         Task.Factory.StartNew(
-            static () =>
+            () =>
             {
                 GC.KeepAlive(StandardLibrary.Instance);
-                new ImageBuilder(Prelude.Value).ToBytes();
+                if (buildsPrelude)
+                    new ImageBuilder(Prelude.Value).ToBytes();
             },
             CancellationToken.None,
             TaskCreationOptions.LongRunning,

@@ -16,7 +16,8 @@ internal sealed record Codec(Action<WireWriter, object> Write, Func<WireReader, 
 
 /// <summary>
 /// Encodes the records of the worker protocol, field by field. A node and its workers are the same build, so the
-/// records are the only definition of the format, and it has no names or versions.
+/// records are the only definition of the format, and it has no names or versions. Fields and cases are ordered by
+/// name, because a native worker does not know the order of their declarations.
 /// </summary>
 /// <remarks>
 /// The data never names a type: each field's declared type decides what is read, and an abstract type has a closed list
@@ -80,6 +81,12 @@ internal static class WireFormat
         ),
     };
 
+    /// <summary>
+    /// Supplies what <see cref="CasesOf"/> would find, before any message is encoded. Searching the assembly took a
+    /// third of a native worker's CPU time up to its first event.
+    /// </summary>
+    public static void ListCases(Type type, Type[] cases) => ListedCases[type] = cases;
+
     public static void Write<T>(WireWriter to, T message)
         where T : notnull => Of(typeof(T)).Write(to, message);
 
@@ -106,6 +113,16 @@ internal static class WireFormat
         return found;
     }
 
+    /// <summary>Describes the whole format. Two processes understand each other if they return the same.</summary>
+    public static IEnumerable<string> Describe()
+    {
+        var nullability = new NullabilityInfoContext();
+        return from type in TypesIn(typeof((WorkerMessage, Answer)))
+            let fields = IsRecord(type) ? FieldsOf(type) : []
+            let names = fields.Select(field => MayBeNull(field, nullability) ? $"{field.Name}?" : field.Name)
+            select $"{type}: {string.Join(' ', PartsOf(type))} {string.Join(' ', names)}";
+    }
+
     private static IEnumerable<Type> PartsOf(Type type) =>
         ItemTypeOf(type) is { } item ? [item]
         : type.IsAbstract ? CasesOf(type)
@@ -123,7 +140,7 @@ internal static class WireFormat
         if (ItemTypeOf(type) is { } item)
             return (Codec)
                 typeof(WireFormat)
-                    .GetMethod(nameof(ListCodec), BindingFlags.Static | BindingFlags.NonPublic)!
+                    .GetMethod(nameof(ListCodec))!
                     .MakeGenericMethod(item)
                     .Invoke(null, [type.IsValueType])!;
         if (type.IsAbstract)
@@ -138,7 +155,7 @@ internal static class WireFormat
         return (isOurs && hasValueEquality) || (type.IsValueType && type.IsAssignableTo(typeof(ITuple)));
     }
 
-    private static Type? ItemTypeOf(Type type)
+    public static Type? ItemTypeOf(Type type)
     {
         if (type.IsArray)
             return type == typeof(byte[]) ? null : type.GetElementType();
@@ -147,14 +164,16 @@ internal static class WireFormat
         return isList ? type.GenericTypeArguments[0] : null;
     }
 
-    private static Type[] CasesOf(Type type)
+    public static Type[] CasesOf(Type type)
     {
         if (ListedCases.TryGetValue(type, out Type[]? listed))
             return listed;
         Type[] candidates = type.GetNestedTypes() is { Length: > 0 } nested ? nested : type.Assembly.GetTypes();
         return
         [
-            .. candidates.Where(one => !one.IsAbstract && one.IsAssignableTo(type)).OrderBy(one => one.MetadataToken),
+            .. candidates
+                .Where(one => !one.IsAbstract && one.IsAssignableTo(type))
+                .OrderBy(one => one.FullName, StringComparer.Ordinal),
         ];
     }
 
@@ -163,7 +182,7 @@ internal static class WireFormat
         (type.BaseType is { } inherited ? FieldsOf(inherited) : []).Concat(
             type.GetFields(Members | BindingFlags.DeclaredOnly)
                 .Where(field => !field.FieldType.IsAssignableTo(typeof(Delegate)))
-                .OrderBy(field => field.MetadataToken)
+                .OrderBy(field => field.Name, StringComparer.Ordinal)
         );
 
     private static Codec EnumCodec(Type type) =>
@@ -201,7 +220,7 @@ internal static class WireFormat
         return template;
     }
 
-    private static Codec ListCodec<T>(bool isImmutable)
+    public static Codec ListCodec<T>(bool isImmutable)
     {
         var item = new Part(typeof(T), mayBeNull: false);
         return new Codec(
@@ -241,7 +260,7 @@ internal static class WireFormat
     {
         var nullability = new NullabilityInfoContext();
         FieldInfo[] fields = [.. FieldsOf(type)];
-        Part[] parts = Array.ConvertAll(fields, field => new Part(field.FieldType, MayBeNull(field)));
+        Part[] parts = Array.ConvertAll(fields, field => new Part(field.FieldType, MayBeNull(field, nullability)));
         return new Codec(
             (to, value) =>
             {
@@ -258,16 +277,16 @@ internal static class WireFormat
                 return value;
             }
         );
+    }
 
-        bool MayBeNull(FieldInfo field)
-        {
-            if (field.FieldType.IsValueType)
-                return Nullable.GetUnderlyingType(field.FieldType) is not null;
-            // The field of the property Name is called <Name>k__BackingField.
-            string name = field.Name.TrimStart('<').Split('>')[0];
-            return field.DeclaringType!.GetProperty(name, Members | BindingFlags.DeclaredOnly) is { } property
-                && nullability.Create(property).ReadState == NullabilityState.Nullable;
-        }
+    private static bool MayBeNull(FieldInfo field, NullabilityInfoContext nullability)
+    {
+        if (field.FieldType.IsValueType)
+            return Nullable.GetUnderlyingType(field.FieldType) is not null;
+        // The field of the property Name is called <Name>k__BackingField.
+        string name = field.Name.TrimStart('<').Split('>')[0];
+        return field.DeclaringType!.GetProperty(name, Members | BindingFlags.DeclaredOnly) is { } property
+            && nullability.Create(property).ReadState == NullabilityState.Nullable;
     }
 
     /// <summary>

@@ -19,6 +19,7 @@ internal sealed class RuntimeServer : IDisposable
     private readonly WorkLane<RequestServer.Work> _requests;
     private readonly WorkLane<RequestServer.Work> _computations;
     private readonly RequestServer _server;
+    private readonly JitDemand _demand;
 
     /// <param name="threads">How many programs compute at once.</param>
     /// <param name="answer">Receives each answer, and whether further requests are waiting. It must not throw.</param>
@@ -26,9 +27,10 @@ internal sealed class RuntimeServer : IDisposable
     public RuntimeServer(int threads, bool usesJit, Action<Answer, bool> answer, Action? lowerPriority = null)
     {
         IEngine engine = usesJit ? new JitEngine(_compilations.Add) : Interpreter.Instance;
-        _server = new RequestServer(new ImageCache(), engine);
-        _requests = new WorkLane<RequestServer.Work>(_server.AnswerTo, answer, _disposed.Token);
-        _computations = new WorkLane<RequestServer.Work>(_server.AnswerTo, answer, _disposed.Token);
+        _demand = new JitDemand(engine, TimeProvider.System);
+        _server = new RequestServer(new ImageCache(), _demand);
+        _requests = new WorkLane<RequestServer.Work>(AnswerTo, answer, _disposed.Token);
+        _computations = new WorkLane<RequestServer.Work>(AnswerTo, answer, _disposed.Token);
         _requests.Start("iridium-vm", threads + 1);
         _computations.Start("iridium-compute", threads, lowerPriority);
         if (usesJit)
@@ -50,6 +52,12 @@ internal sealed class RuntimeServer : IDisposable
     {
         _disposed.Cancel();
         _server.Clear();
+    }
+
+    private Answer AnswerTo(RequestServer.Work work)
+    {
+        Answer answer = _server.AnswerTo(work);
+        return _demand.IsHigh ? answer with { NeedsJit = true } : answer;
     }
 
     private void CompileHotCode()

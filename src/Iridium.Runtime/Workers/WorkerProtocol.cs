@@ -16,7 +16,11 @@ internal sealed record WorkerMessage(long Id, string Tenant, WorkerRequest Reque
 
 /// <summary>A message from a worker.</summary>
 /// <param name="Id">That of the <see cref="WorkerMessage"/>; 0 for <see cref="WorkerReady"/>.</param>
-internal sealed record Answer(long Id, WorkerResponse Response);
+internal sealed record Answer(long Id, WorkerResponse Response)
+{
+    /// <summary>Whether the worker computes so much that it should have the JIT; see <see cref="JitDemand"/>.</summary>
+    public bool NeedsJit { get; init; }
+}
 
 internal abstract record WorkerRequest;
 

@@ -65,6 +65,26 @@ public sealed class WorkerPolicyTests
     }
 
     [Fact]
+    public void Native_workers_hold_up_no_start_and_more_of_them_fit()
+    {
+        WorkerState[] fresh = [Running(0), Running(0), Running(0)];
+        foreach (WorkerState worker in fresh)
+            (worker.IsNative, worker.IsComputing, worker.Served) = (true, true, 0);
+        var next = new WorkerState();
+        var policy = new WorkerPolicy(256, 2 * WorkerPolicy.MinBytes, maxStarts: 1);
+
+        Assert.Equal([next], policy.Decide([.. fresh, next], now: 1));
+    }
+
+    [Theory, InlineData("nnnnnnnnn", 8), InlineData("mnnnnn", 5), InlineData("mnmn", 2)]
+    public void Several_native_starts_count_as_one_managed_start_and_do_not_pass_it(string kinds, int starts)
+    {
+        WorkerState[] queue = [.. kinds.Select(kind => new WorkerState { IsNative = kind == 'n' })];
+
+        Assert.Equal(queue[..starts], new WorkerPolicy(256, 1 << 30, maxStarts: 2).Decide(queue, now: 1));
+    }
+
+    [Fact]
     public void When_workers_outgrow_the_memory_a_large_one_leaves()
     {
         WorkerState[] workers = [Running(1, 200), Running(2, 200), Running(3, 200), Running(Turn, 500)];

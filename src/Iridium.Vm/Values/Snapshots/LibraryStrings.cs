@@ -19,15 +19,30 @@ internal sealed class LibraryStrings
     private static readonly ConcurrentDictionary<string, bool> Registered = new(ReferenceEqualityComparer.Instance);
     private static readonly ConcurrentDictionary<System.Reflection.Assembly, LibraryStrings> ByAssembly = new();
 
+    /// <summary>Null unless <see cref="InternLiterals"/> has been called.</summary>
+    private static int? _maxInternedLength;
+
     /// <summary>The contents of the literals. An entry gets the interned object when it is first asked for.</summary>
     private readonly Dictionary<string, string?[]> _literals = [];
-    private int _maxLength;
+    private readonly int _maxLength;
 
     private LibraryStrings(System.Reflection.Assembly library)
     {
-        AddLiteralsOf(typeof(LibraryStrings).Assembly);
-        AddLiteralsOf(library);
+        if (_maxInternedLength is not null)
+            return;
+        foreach (string text in LiteralsOf(typeof(LibraryStrings).Assembly).Concat(LiteralsOf(library)))
+        {
+            _literals[text] = [null];
+            _maxLength = Math.Max(_maxLength, text.Length);
+        }
     }
+
+    /// <summary>
+    /// Native AOT neither lists literals nor interns them. A native process must therefore pass them here before
+    /// anything else is interned, or a copy would take a literal's place.
+    /// </summary>
+    public static void InternLiterals(string[] literals) =>
+        _maxInternedLength = literals.Max(literal => string.Intern(literal).Length);
 
     public static LibraryStrings Of(ILibrary library) =>
         ByAssembly.GetOrAdd(library.GetType().Assembly, static assembly => new LibraryStrings(assembly));
@@ -42,11 +57,13 @@ internal sealed class LibraryStrings
         return shared;
     }
 
-    /// <remarks><see cref="string.IsInterned"/> would take a process-wide lock for each string in a snapshot.</remarks>
+    /// <remarks>Except in native code, <see cref="string.IsInterned"/> would take a process-wide lock.</remarks>
     public bool Contains(string text)
     {
         if (Registered.ContainsKey(text))
             return true;
+        if (_maxInternedLength is { } maxLength)
+            return text.Length <= maxLength && ReferenceEquals(string.IsInterned(text), text);
         if (text.Length > _maxLength || !_literals.TryGetValue(text, out string?[]? literal))
             return false;
         // A program's own string must not become the interned one, so a copy is offered.
@@ -54,18 +71,15 @@ internal sealed class LibraryStrings
         return ReferenceEquals(literal[0], text);
     }
 
-    private unsafe void AddLiteralsOf(System.Reflection.Assembly assembly)
+    public static unsafe List<string> LiteralsOf(System.Reflection.Assembly assembly)
     {
         if (!assembly.TryGetRawMetadata(out byte* blob, out int length))
             throw new PlatformNotSupportedException($"Iridium needs the metadata of {assembly.GetName().Name}.");
         var metadata = new MetadataReader(blob, length);
         UserStringHandle handle = metadata.GetNextHandle(MetadataTokens.UserStringHandle(0));
+        List<string> literals = [""];
         for (; !handle.IsNil; handle = metadata.GetNextHandle(handle))
-        {
-            string text = metadata.GetUserString(handle);
-            _literals[text] = [null];
-            _maxLength = Math.Max(_maxLength, text.Length);
-        }
-        _literals[""] = [null];
+            literals.Add(metadata.GetUserString(handle));
+        return literals;
     }
 }
