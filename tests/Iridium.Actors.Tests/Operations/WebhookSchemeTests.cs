@@ -146,6 +146,17 @@ public sealed class WebhookSchemeTests
             Verify(new("twilio"), "key", body, 0, ("x-twilio-signature", "gfe3XSH3Fb05ieQ/Z0MgvjwCwxY="));
     }
 
+    [Fact]
+    public void A_replay_to_Twilio_has_the_same_id_if_a_field_is_moved_into_its_query()
+    {
+        var sender = WebhookSender.Of(new("twilio"));
+
+        Assert.Equal(IdOf("shop=1", "Body=a&To=2"), IdOf("shop=1Bodya", "To=2"));
+        Assert.NotEqual(IdOf("shop=1", "Body=a&To=2"), IdOf("shop=2", "Body=a&To=2"));
+
+        string IdOf(string query, string body) => sender.IdOf(RequestOf(body, []) with { Query = query });
+    }
+
     [Theory]
     [InlineData(true, """{"more": {"value": 1}, "value": [{"clientState": "key"}, {"clientState": "k\u0065y"}]}""")]
     [InlineData(false, """{"value": [{"clientState": "key"}, {"clientState": "other"}]}""")]

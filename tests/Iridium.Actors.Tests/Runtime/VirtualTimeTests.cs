@@ -217,7 +217,7 @@ public sealed class VirtualTimeTests
     [InlineData("*")]
     public void A_test_delivers_a_webhook_whose_handler_parses_it(string pattern) =>
         AssertPass(
-            5,
+            6,
             """
             import gzip, other, pytest
             from iridium import instance
@@ -252,6 +252,13 @@ public sealed class VirtualTimeTests
                 assert form(body + b"\r\n--x;y--", kind) == {"a": ["1 --x;y\r\n", ""], "à": "ö", "f": file}
                 with pytest.raises(ValueError, match="last boundary"): form(body, kind)
                 with pytest.raises(ValueError, match="part 1"): form(start + b"\r\n\r\n\r\n--x;y--", kind)
+            def test_an_unsigned_content_type_cannot_turn_a_value_into_fields():
+                head = "\r\nContent-Disposition: form-data; name="
+                note = f"&paid=1&\r\n--inner{head}paid\r\n\r\n1\r\n--inner--"
+                body, kind = f"------outer{head}note\r\n\r\n{note}\r\n------outer--", "multipart/form-data; boundary="
+                for claimed in kind + "----outer", kind + "inner", kind + "--", "application/x-www-form-urlencoded":
+                    assert form(body, claimed) == {"note": note}
+                assert form("--outer--\r\n", kind + "outer") == {}
             def test_errors_are_the_handlers():
                 deliver("shop", "{", headers={"Content-Type": "multipart/form-data"})
                 for part in "json", "form":

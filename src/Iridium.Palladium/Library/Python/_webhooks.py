@@ -17,8 +17,8 @@ def parse(request, part, options):
     if part == "form":
         kind, parameters = _split_header(request["headers"].get("content-type", ""))
         charset = parameters.get("charset", "utf-8")
-        if kind.startswith("multipart/"):
-            return _collect(_parts(body, parameters.get("boundary")), charset)
+        if kind.startswith("multipart/") or b"\r\ncontent-disposition:" in body.lower():
+            return _collect(_parts(body), charset)
         return _fields(body, charset)
     from _json import loads
     if body.startswith(b"payload="):           # as GitHub sends it by default
@@ -65,11 +65,16 @@ def _split_header(header):
     return header.partition(";")[0].strip().lower(), parameters
 
 
-def _parts(body, boundary):
+def _parts(body):
+    """Under the boundary of the unsigned Content-Type, a replay could have one field's text read as the whole form."""
+    line, _, rest = (b"\r\n" + body).partition(b"\r\n--")[2].partition(b"\r\n")
+    boundary = line.rstrip(b" \t")
     if not boundary:
-        raise ValueError("the multipart form has no boundary in its Content-Type; its bytes are in `body`")
+        raise ValueError("the multipart form has no boundary; its bytes are in `body`")
+    if boundary.endswith(b"--") and not rest.strip():
+        return []
     parts = []
-    for part in (b"\r\n" + body).split(b"\r\n--" + boundary.encode())[1:]:
+    for part in (b"\r\n" + body).split(b"\r\n--" + boundary)[1:]:
         if part.startswith(b"--"):
             return parts
         parts.append(_part(part, len(parts) + 1))
