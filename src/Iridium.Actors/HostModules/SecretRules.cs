@@ -21,6 +21,11 @@ internal static class SecretRules
     /// <summary>What a segment of a path can have without escapes, besides letters and digits (RFC 3986).</summary>
     private const string SegmentPunctuation = "-._~!$&'()*+,;=:@";
 
+    /// <summary>
+    /// The fixed passwords that follow a key of Toggl and of GitHub. Any other could be real, however plain it looks.
+    /// </summary>
+    private static readonly string[] FillerPasswords = ["api_token", "x-oauth-basic"];
+
     /// <summary>Some servers route by these headers, and not by the host and the path that were checked.</summary>
     private static readonly string[] RoutingHeaders =
     [
@@ -62,7 +67,8 @@ internal static class SecretRules
             return [value];
         if (password.Length >= MinPasswordOfPublicUser)
             return [password];
-        string[] parts = Array.FindAll([user, password], part => part.Length >= SecretScan.MinValueLength);
+        string[] candidates = FillerPasswords.Contains(password) ? [user] : [user, password];
+        string[] parts = Array.FindAll(candidates, part => part.Length >= SecretScan.MinValueLength);
         return parts.Length > 0 ? parts : [value];
     }
 

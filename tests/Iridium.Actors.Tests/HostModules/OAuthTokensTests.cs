@@ -52,30 +52,6 @@ public sealed class OAuthTokensTests
         await GetAsync(SecretOf("acme", "stripe"));
     }
 
-    [Theory]
-    [InlineData(201, 201, """{"access_token": "a+b", "expires_in": "60"}""", true)]
-    [InlineData(200, 200, "access_token=a%2Bb&expires_in=60&token_type=bearer\n", true)]
-    [InlineData(200, 200, "\uFEFF{\"access_token\": \"a+b\", \"expires_in\": 59.9}", true)]
-    [InlineData(200, 200, """{"access_token": "a+b", "expires_in": 0}""", false)]
-    [InlineData(403, 200, """{"access_token": "a+b", "expires_in": null}""", false)]
-    [InlineData(200, 201, """{"access_token": "a+b"}""", false)]
-    public async Task Token_responses_can_depart_from_the_standard(int toBasic, int status, string body, bool expires)
-    {
-        OpenSecret secret = SecretOf("acme", "stripe");
-
-        Assert.Equal(("a+b", true), await Get());
-        Assert.Equal(("a+b", false), await Get());
-        _time.Advance(TimeSpan.FromMinutes(1));
-        Assert.Equal(("a+b", expires), await Get());
-
-        Task<(string, bool)> Get() =>
-            _tokens.GetAsync(secret, null, request => Task.FromResult(Respond(request)), CancellationToken.None);
-        HttpReply Respond(OutgoingRequest request) =>
-            request.Has("Authorization") && toBasic != status
-                ? new(toBasic, "", [], [.. """{"error": "invalid_client"}"""u8])
-                : new(status, "", [], Encoding.UTF8.GetBytes(body));
-    }
-
     private static OpenSecret SecretOf(string tenant, string name, int bytes = 1) =>
         new(new StoredSecret(tenant, name, "api.test", Use, default) { Ciphertext = new byte[bytes] }, "password");
 

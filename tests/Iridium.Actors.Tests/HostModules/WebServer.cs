@@ -124,6 +124,17 @@ internal sealed class WebServer : IAsyncDisposable
         }
     }
 
+    /// <summary>A token endpoint whose query has its response, and its status for Basic authentication.</summary>
+    private static async Task GrantAsync(HttpRequest request, HttpResponse response)
+    {
+        IFormCollection form = await request.ReadFormAsync();
+        string status = request.Query[form["client_secret"] == ClientSecret ? "status" : "basic"]!;
+        response.StatusCode = int.Parse(status);
+        response.ContentType = "text/plain";
+        bool isGranted = status == request.Query["status"];
+        await response.WriteAsync(isGranted ? $"{request.Query["body"]}" : """{"error": "invalid_client"}""");
+    }
+
     private void AddOAuth(IServiceCollection services) =>
         services
             .AddOpenIddict()
@@ -205,9 +216,17 @@ internal sealed class WebServer : IAsyncDisposable
                 Keys.Enqueue($"{request.Headers["Idempotency-Key"]}");
                 response.StatusCode = Statuses.TryDequeue(out int status) ? status : 200;
                 response.Headers.RetryAfter = request.Query["after"];
+                response.Headers["X-Attempt"] = $"attempt with {response.StatusCode}";
                 if (response.StatusCode == Abort)
                     context.Abort();
                 await response.WriteAsync($"{request.Headers.Cookie}");
+                break;
+            case "cookie":
+                using (var reader = new StreamReader(request.Body))
+                    response.Headers.SetCookie = await reader.ReadToEndAsync();
+                break;
+            case "grant":
+                await GrantAsync(request, response);
                 break;
             case "busy":
                 response.StatusCode = 429;

@@ -133,6 +133,11 @@ public sealed class SecretTests : IAsyncLifetime
 
         await secrets.SetAsync("stripe", $"{User}:{Password[1..]}", use);
         Assert.EndsWith(Withheld, await FailureAsync(app, "RequestException", "fetch", $"{Url}/echo?{User}"));
+        Assert.EndsWith(Withheld, await FailureAsync(app, "RequestException", "fetch", $"{Url}/echo?{Password}"));
+
+        await secrets.SetAsync("stripe", $"{User}:api_token", use);
+        Assert.Equal(200, await app.Call<int>("fetch", $"{Url}/echo?api_token"));
+        Assert.EndsWith(Withheld, await FailureAsync(app, "RequestException", "fetch", $"{Url}/quote"));
     }
 
     [Fact]
@@ -219,6 +224,36 @@ public sealed class SecretTests : IAsyncLifetime
         Assert.Contains("there is no secret 'stripe'", await FailureAsync(app, "RequestException", "fetch", Url));
 
         Assert.Empty(_server.Requests);
+    }
+
+    [Theory]
+    [InlineData(201, 201, """{"access_token": "t0ken+9fQ2", "expires_in": "60"}""", true)]
+    [InlineData(200, 200, "access_token=t0ken%2B9fQ2&expires_in=60&token_type=bearer\n", true)]
+    [InlineData(200, 200, "\uFEFF{\"access_token\": \"t0ken+9fQ2\", \"expires_in\": 59.9}", true)]
+    [InlineData(200, 200, """{"access_token": "t0ken+9fQ2", "expires_in": 0}""", false)]
+    [InlineData(403, 200, """{"access_token": "t0ken+9fQ2", "expires_in": null}""", false)]
+    [InlineData(200, 201, """{"access_token": "t0ken+9fQ2"}""", false)]
+    public async Task Token_responses_can_depart_from_the_standard(int toBasic, int status, string body, bool expires)
+    {
+        await using TestNode node = await StartAsync(_key);
+        ProgramHandle app = await node.DeployAsync("app", Source, tenant: "acme");
+        string query = $"basic={toBasic}&status={status}&body={Uri.EscapeDataString(body)}";
+        var client = new OAuthClient { TokenUrl = $"https://auth.test:{_server.Port}/grant?{query}", ClientId = "a" };
+        var use = new SecretUse { Host = _server.Host, OAuth = client };
+        await node.Client.ForTenant("acme").Secrets.SetAsync("stripe", WebServer.ClientSecret, use);
+        _server.Tokens["t0ken+9fQ2"] = true;
+
+        Assert.True(await AsksForTokenAsync());
+        Assert.False(await AsksForTokenAsync());
+        _time.Advance(TimeSpan.FromMinutes(1));
+        Assert.Equal(expires, await AsksForTokenAsync());
+
+        async Task<bool> AsksForTokenAsync()
+        {
+            _server.Requests.Clear();
+            Assert.Equal(200, await app.Call<int>("fetch", $"{Url}/protected"));
+            return _server.Requests.Count > 1;
+        }
     }
 
     [Fact]
