@@ -42,6 +42,7 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
         HostCallContext context,
         string[]? secrets = null,
         HttpRetries? retries = null,
+        double? connectTimeout = null,
         CancellationToken cancellationToken = default
     )
     {
@@ -56,16 +57,17 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
         NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
         double longest = Math.Max(MaxTimeout.TotalSeconds, node.Options.Limits.EffectiveHostCallTimeout.TotalSeconds);
         double seconds = Math.Min(timeout > 0 ? timeout.Value : options.Timeout.TotalSeconds, longest);
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(TimeSpan.FromSeconds(seconds));
+        // Two timeouts together must not exceed the limit either, so long ones become a single one.
+        bool isSeparate = connectTimeout > 0 && connectTimeout + seconds <= longest;
+        using var deadline = new HttpDeadline(seconds, isSeparate ? connectTimeout : null, cancellationToken);
         try
         {
             long began = network.Time.GetTimestamp();
-            var exchange = new Exchange(_transport, _tokens, node, context, patience.Token);
+            var exchange = new Exchange(_transport, _tokens, node, context, deadline.BeginSending, deadline.Token);
             string[] names = secret is null ? secrets ?? [] : [secret];
             HttpReply response = await exchange
                 .FollowAsync(request, names, followsRedirects)
-                .WaitAsync(patience.Token)
+                .WaitAsync(deadline.Token)
                 .ConfigureAwait(false);
             return response with
             {
@@ -77,9 +79,7 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw WithRetry(
-                HostException.As(HttpFailure.Late, $"{request.Url.Host} did not respond within {seconds} s")
-            );
+            throw WithRetry(deadline.ToFailure(request.Url.Host));
         }
         catch (HostException failure) when (retries is not null)
         {
@@ -96,6 +96,7 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
         OAuthTokens tokens,
         NodeServices node,
         HostCallContext context,
+        Action beginSending,
         CancellationToken cancellationToken
     )
     {
@@ -211,14 +212,16 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
         {
             var ofTenant = new GrantCheck(context.Tenant, _grants.OfTenant, new Grants());
             IPAddress[] addresses = await FindAddressesAsync(request, ofTenant).ConfigureAwait(false);
-            return await SendAsync(request, addresses).ConfigureAwait(false);
+            return await transport
+                .SendAsync(request, addresses, beginSending: null, cancellationToken)
+                .ConfigureAwait(false);
         }
 
         private Task<IPAddress[]> FindAddressesAsync(OutgoingRequest request, GrantCheck grants) =>
             transport.FindAddressesAsync(context.Tenant, request.Url, grants, node.Membership.View, cancellationToken);
 
         private Task<HttpReply> SendAsync(OutgoingRequest request, IPAddress[] addresses) =>
-            transport.SendAsync(request.WithDefault("User-Agent", "Iridium"), addresses, cancellationToken);
+            transport.SendAsync(request, addresses, beginSending, cancellationToken);
 
         private static HostException Withheld(OutgoingRequest request, string reason) =>
             new($"the request was sent, but the response from {request.Url.Host} is withheld: {reason}");

@@ -30,7 +30,7 @@ internal sealed record HttpRetries(
     public RetryPolicy? After(HostException failure) =>
         failure.Class?.Name switch
         {
-            HttpFailure.NotConnected or HttpFailure.NoTls => PolicyOf(Unsent),
+            HttpFailure.NotConnected or HttpFailure.NoTls or HttpFailure.LateToConnect => PolicyOf(Unsent),
             HttpFailure.Broken or HttpFailure.Late => PolicyOf(Unanswered),
             _ => null,
         };
@@ -67,4 +67,7 @@ internal static class HttpFailure
     public const string NoTls = "ConnectionAbortedError";
     public const string Broken = "ConnectionError";
     public const string Late = "TimeoutError";
+
+    /// <summary>Python has this exception for <c>EINPROGRESS</c>, a connection that is still being made.</summary>
+    public const string LateToConnect = "BlockingIOError";
 }

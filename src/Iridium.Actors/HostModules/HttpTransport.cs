@@ -40,6 +40,8 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
 
     private static readonly UriCreationOptions Verbatim = new() { DangerousDisablePathAndQueryCanonicalization = true };
 
+    private static readonly HttpRequestOptionsKey<Action?> BeginSending = new(nameof(BeginSending));
+
     private readonly string[] _defaultHosts = options.AllowedHosts.Split(' ', StringSplitOptions.RemoveEmptyEntries);
     private readonly string[] _bypass = options.ProxyBypass.Split(' ', StringSplitOptions.RemoveEmptyEntries);
     private readonly NameLookups _lookups = new(network.Resolve);
@@ -86,18 +88,25 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
     }
 
     /// <summary>Tries the addresses in turn, until one accepts a connection.</summary>
+    /// <param name="beginSending">Called at least once before anything of the request is written.</param>
     /// <exception cref="HostException">It has failed. The message has nothing that the server sent.</exception>
     public async Task<HttpReply> SendAsync(
         OutgoingRequest request,
         IPAddress[] addresses,
+        Action? beginSending,
         CancellationToken cancellationToken
     )
     {
+        // OnWritingHeader relies on every request having a header.
+        request = request.WithDefault("User-Agent", "Iridium");
+        if (network.Handler is not null)
+            beginSending?.Invoke();
         for (int index = 0; ; index++)
         {
             try
             {
                 using HttpRequestMessage message = ToMessage(request, addresses[index]);
+                message.Options.Set(BeginSending, beginSending);
                 using HttpResponseMessage response = await ClientFor(request.Url, addresses[index])
                     .SendAsync(message, cancellationToken)
                     .ConfigureAwait(false);
@@ -125,6 +134,15 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
     }
 
     private static bool IsAddress(Uri url) => url.HostNameType is UriHostNameType.IPv4 or UriHostNameType.IPv6;
+
+    /// <summary>This is the only callback of .NET between getting a connection and writing a request to it.</summary>
+    /// <returns>Null, for the default encoding.</returns>
+    private static Encoding? OnWritingHeader(string name, HttpRequestMessage message)
+    {
+        if (message.Options.TryGetValue(BeginSending, out Action? beginSending))
+            beginSending?.Invoke();
+        return null;
+    }
 
     private static HttpRequestMessage ToMessage(OutgoingRequest request, IPAddress address)
     {
@@ -241,6 +259,7 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
                 ?? new SocketsHttpHandler
                 {
                     ConnectCallback = connect,
+                    RequestHeaderEncodingSelector = OnWritingHeader,
                     SslOptions =
                     {
                         CertificateChainPolicy = OfflineChain.CreatePolicy(),

@@ -191,23 +191,26 @@ internal sealed partial class HostResult
         HostResultData result,
         int failedAttempts,
         ProgramClock clock
-    ) =>
-        new()
+    )
+    {
+        TimeSpan? delay = result.DeferredFor ?? result.Retry?.DelayAfter(failedAttempts + 1);
+        // Nothing reads the value of an attempt that is repeated, and a request can get a hundred error pages.
+        byte[]? value = delay is null ? result.Value ?? result.Exception : null;
+        return new()
         {
             Number = number,
             Request = request,
-            Value = (result.Value ?? result.Exception)?.ToByteString() ?? ByteString.Empty,
+            Value = value?.ToByteString() ?? ByteString.Empty,
             Origin = result.Origin,
             HasAbsorbedCancellation = result.HasAbsorbedCancellation,
             Type = result.Type,
             Message = result.Message.AsStored(),
-            RetryDue = (result.DeferredFor ?? result.Retry?.DelayAfter(failedAttempts + 1)) is { } delay
-                ? clock.After(delay)
-                : 0,
+            RetryDue = delay is null ? 0 : clock.After(delay.Value),
             IsDeferred = result.DeferredFor is not null,
             IsUnrepeatable = result.IsUnrepeatable,
             WasRefused = result.WasRefused,
         };
+    }
 
     public HostResultData ToData(Guid step = default) =>
         new(Type.Length == 0 ? Value.ToArrayWithoutCopy() : null, Type, Message)

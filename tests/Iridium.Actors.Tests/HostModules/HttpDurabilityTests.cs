@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Iridium.Actors.HostModules;
 using Iridium.Palladium;
 using Microsoft.Extensions.DependencyInjection;
@@ -19,6 +20,17 @@ public sealed class HttpDurabilityTests : IAsyncLifetime
                 return requests.request(method, url, **options).status_code
             except requests.ConnectionError:
                 return 0
+
+        def failure(library, url, retries):
+            try:
+                {"requests": requests, "httpx": httpx, "http": http}[library].post(url, timeout=0.3, retries=retries)
+            except Exception as error:
+                return type(error).__name__
+
+        def cookies(url, lines):
+            for line in lines:
+                session.post(url + "/cookie", line)
+            return [pair.partition("=")[0] for pair in session.get(url + "/flaky").text.split("; ")]
 
         def adapted(url):
             own = requests.Session()
@@ -110,6 +122,59 @@ public sealed class HttpDurabilityTests : IAsyncLifetime
         );
         Expect(500);
         Assert.Equal(200, await app.Call<int>("adapted", Flaky));
+    }
+
+    [Fact]
+    public async Task A_post_that_times_out_is_repeated_only_if_it_was_not_sent()
+    {
+        // It never answers the TLS handshake.
+        using var silent = new TcpListener(IPAddress.Loopback, 0);
+        silent.Start();
+        int port = ((IPEndPoint)silent.LocalEndpoint).Port;
+        int lookups = 0;
+        var repeated = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using TestNode node = await StartAsync(WebServer.PublicNetwork with { Resolve = Resolve });
+        ProgramHandle app = await node.DeployAsync("app", Source);
+
+        Assert.Equal("ReadTimeout", await app.Call<string>("failure", "requests", $"{_server.Url}/silence", 100));
+        Assert.InRange(_server.Requests.Count, 0, 1);
+        await node.Client.GetProgram("app", "2").SendAsync("failure", ["requests", $"https://other.test:{port}", 100]);
+        await repeated.Task.WaitAsync(TestNode.Patience);
+        Assert.Equal("ConnectTimeout", await app.Call<string>("failure", "requests", $"https://api.test:{port}", 0));
+        Assert.Equal("ConnectTimeout", await app.Call<string>("failure", "httpx", $"https://api.test:{port}", 0));
+        Assert.Equal("Timeout", await app.Call<string>("failure", "http", $"https://api.test:{port}", 0));
+
+        IPAddress[] Resolve(string host)
+        {
+            if (host == "other.test" && Interlocked.Increment(ref lookups) == 2)
+                repeated.SetResult();
+            return [IPAddress.Loopback];
+        }
+    }
+
+    [Fact]
+    public async Task Only_the_response_of_the_last_attempt_is_stored()
+    {
+        await using TestNode node = await StartAsync();
+        ProgramHandle app = await node.DeployAsync("app", Source);
+        Expect(505, 507);
+
+        Assert.Equal(507, await app.Call<int>("status", "GET", Flaky, new { Retries = 1 }));
+
+        Assert.NotEmpty(_store.Search("attempt with 507"));
+        Assert.Empty(_store.Search("attempt with 505"));
+    }
+
+    [Fact]
+    public async Task A_session_keeps_no_more_cookies_than_a_request_can_carry()
+    {
+        await using TestNode node = await StartAsync();
+        ProgramHandle app = await node.DeployAsync("app", Source);
+        string[] lines = [.. "abcdefghij".Select(name => $"{name}={new string('x', 3900)}")];
+        string[] oversized = [$"k={new string('x', 4096)}"];
+
+        Assert.Equal("cdefghij", string.Concat(await app.Call<string[]>("cookies", _server.Url, lines)));
+        Assert.Equal("cdefghij", string.Concat(await app.Call<string[]>("cookies", _server.Url, oversized)));
     }
 
     [Fact]

@@ -57,7 +57,7 @@ public sealed class NameLookupTests : IDisposable
         var request = OutgoingRequest.Parse("GET", "http://api.test", [], []);
 
         await Assert.ThrowsAsync<Palladium.HostException>(() =>
-            transport.SendAsync(request, [IPAddress.Loopback], default).WaitAsync(TestNode.Patience)
+            transport.SendAsync(request, [IPAddress.Loopback], beginSending: null, default).WaitAsync(TestNode.Patience)
         );
 
         Assert.Equal([("proxy.test", false)], _started.Distinct());

@@ -122,7 +122,9 @@ public sealed class ConnectionTests : IAsyncLifetime
         using var transport = new HttpTransport(new HttpOptions { Proxy = isProxy ? server.Url : "" }, new());
         var request = OutgoingRequest.Parse("GET", server.Url, [], []);
 
-        await Assert.ThrowsAsync<HostException>(() => transport.SendAsync(request, [IPAddress.Loopback], default));
+        await Assert.ThrowsAsync<HostException>(() =>
+            transport.SendAsync(request, [IPAddress.Loopback], beginSending: null, default)
+        );
 
         Assert.Equal((1, 0), (server.Connections, _forbidden.Connections));
     }

@@ -11,7 +11,7 @@ def _given(value, default): return default if value is ... else value
 
 
 class Timeout:
-    """The node has one timeout for a request, which is `read`."""
+    """The node uses only `connect` and `read`."""
 
     def __init__(self, timeout=..., *, connect=..., read=..., write=..., pool=...):
         if isinstance(timeout, Timeout):
@@ -23,6 +23,10 @@ class Timeout:
         self.connect, self.read, self.write, self.pool = parts
 
     def __eq__(self, other): return isinstance(other, Timeout) and vars(self) == vars(other)
+
+    def _apply_to(self, request):
+        request.timeout = _seconds(self.read) or _NO_TIMEOUT
+        request._connect_timeout = _seconds(self.connect)
 
 
 class Limits:
@@ -102,7 +106,7 @@ class _BaseClient:
         all_cookies.update(cookies)
         request = Request(method, url, params=self.params.merge(params), headers=all_headers, cookies=all_cookies,
                           content=content, data=data, files=files, json=json)
-        request.timeout = _seconds(Timeout(_given(timeout, self.timeout)).read) or _NO_TIMEOUT
+        Timeout(_given(timeout, self.timeout))._apply_to(request)
         request.secret, request.retries, request.idempotent = secret, retries, idempotent
         return request
 
@@ -126,7 +130,8 @@ class _BaseClient:
             except StopIteration:
                 return response
             request.follow_redirects, request._jar = _given(follow_redirects, self.follow_redirects), self.cookies
-            request.timeout = request.timeout or _seconds(self.timeout.read) or _NO_TIMEOUT
+            if request.timeout is None:
+                self.timeout._apply_to(request)
             response = yield from _follow(request, self._send_one, self.max_redirects)
             _require_followed(request, response)
 

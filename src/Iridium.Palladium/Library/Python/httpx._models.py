@@ -85,7 +85,9 @@ class Request(_Request):
         return multipart(texts, parts, boundary)
 
     def _failure(self, error):
-        from httpx._exceptions import ConnectError, ReadTimeout, RemoteProtocolError, RequestError
+        from httpx._exceptions import ConnectError, ConnectTimeout, ReadTimeout, RemoteProtocolError, RequestError
+        if isinstance(error, BlockingIOError):
+            return ConnectTimeout(str(error), request=self)
         unsent = ConnectionRefusedError, ConnectionAbortedError
         for cause, kind in (TimeoutError, ReadTimeout), (unsent, ConnectError), (ConnectionError, RemoteProtocolError):
             if isinstance(error, cause):

@@ -117,7 +117,7 @@ class _Message:
 
 class Request(_Message):
     """The requests of the other modules derive from it, and override how they fail and are redirected."""
-    secret = timeout = retries = _jar = None
+    secret = timeout = retries = _connect_timeout = _jar = None
     idempotent = False
 
     def __init__(self, method, url, *, params=None, data=None, json=None, content=None, headers=None, auth=None,
@@ -151,7 +151,8 @@ class Request(_Message):
         if not all([isinstance(name, str) for name in secrets]):
             raise TypeError("secret= takes the name of a secret, or a list of names")
         names = [_text(name) for name in secrets]
-        return self.method, _text(self.url), headers, self.content, None, self.timeout, False, names, self._retry_rules()
+        return (self.method, _text(self.url), headers, self.content, None, self.timeout, False, names,
+                self._retry_rules(), self._connect_timeout)
 
     def _retry_rules(self):
         if self.retries is None:
@@ -165,7 +166,7 @@ class Request(_Message):
     def _failure(self, error):
         if isinstance(error, RequestException):
             return error
-        if isinstance(error, TimeoutError):
+        if isinstance(error, (TimeoutError, BlockingIOError)):
             return Timeout(str(error))
         return (ConnectionError if isinstance(error, _ConnectionError) else RequestException)(str(error))
 
@@ -376,7 +377,7 @@ def _send(request, response):
     """Sends one request, and fills an empty response of the caller's class."""
     try:
         reply = yield request
-    except (_HostError, _ConnectionError, TimeoutError) as error:
+    except (_HostError, _ConnectionError, TimeoutError, BlockingIOError) as error:    # HttpFailure of HttpRetries.cs
         raise request._failure(error) from None
     if isinstance(reply, Response):            # from the handler of fake()
         response.status_code, response.reason, response.content = reply.status_code, reply.reason, reply.content

@@ -15,11 +15,11 @@ class HTTPAdapter(BaseAdapter):
     @_Sender
     def send(self, request, stream=False, timeout=None, verify=True, cert=None, proxies=None):
         _reject_connection_options(verify, cert=cert, proxies=proxies)
-        if isinstance(timeout, tuple):
-            _, timeout = timeout
+        connect, read = timeout if isinstance(timeout, tuple) else (timeout, timeout)
         # A redirect can lead to another adapter, which must not find this one's retries in the request.
         sent = request._copy()
-        sent.timeout = _seconds(timeout) or _NO_TIMEOUT
+        sent.timeout = _seconds(read) or _NO_TIMEOUT
+        sent._connect_timeout = _seconds(connect)
         if sent.retries is None and self.max_retries:
             from urllib3.util.retry import Retry as Rules
             sent.retries = Rules.from_int(self.max_retries)

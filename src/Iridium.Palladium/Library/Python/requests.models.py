@@ -112,7 +112,9 @@ class PreparedRequest(_Request):
             self.__dict__.update(auth(self).__dict__)
 
     def _failure(self, error):
-        from requests.exceptions import ConnectionError as Broken, ReadTimeout, RequestException, SSLError
+        from requests.exceptions import ConnectionError as Broken, ConnectTimeout, ReadTimeout, RequestException, SSLError
+        if isinstance(error, BlockingIOError):
+            return ConnectTimeout(str(error), request=self)
         for cause, kind in (TimeoutError, ReadTimeout), (ConnectionAbortedError, SSLError), (ConnectionError, Broken):
             if isinstance(error, cause):
                 return kind(str(error), request=self)
