@@ -41,7 +41,7 @@ internal sealed class CatalogFilter
             query.Order is ProgramOrder.Newest or ProgramOrder.Oldest
             || (query.CreatedSince ?? query.CreatedBefore) is not null
         )
-            Where($"p.created_at IS NOT NULL");
+            Where($"p.origin <> 0");
         if (query.CreatedSince is { } since)
             Where($"p.created_at >= {since}");
         if (query.CreatedBefore is { } before)

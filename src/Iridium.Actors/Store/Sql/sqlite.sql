@@ -325,7 +325,7 @@ CREATE TABLE iridium_program (
 CREATE INDEX iridium_program_origin ON iridium_program (origin, status, is_dormant, name, old_calls);
 -- Lists in the order of time. The condition is always true. It keeps PostgreSQL from choosing the index for a search by
 -- name, as it would when packing leaves the table nearly empty.
-CREATE INDEX iridium_program_created ON iridium_program (tenant, created_at, origin) WHERE created_at IS NOT NULL;
+CREATE INDEX iridium_program_created ON iridium_program (tenant, created_at, origin) WHERE origin <> 0;
 -- Lists by status, and the stalled programs of all tenants. An idle program is usually in no index from here on.
 CREATE INDEX iridium_program_status ON iridium_program (status, tenant, name) WHERE status <> 'idle';
 -- Lists and counts by the line at which programs wait.
