@@ -34,6 +34,7 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, Semaph
     private readonly Lock _gate = new();
     private StorageCount _count;
     private TimeSpan? _countedAt;
+    private TimeSpan? _routineAt;
     private Task? _counting;
     private TenantLimits? _limits;
     private long? _defaultLimit;
@@ -230,6 +231,7 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, Semaph
                 if (!IsMaintenanceDue(rested))
                     continue;
                 _isChanged = false;
+                _routineAt = null;
             }
             TimeSpan began = database.Environment.Elapsed;
             // A count that runs into the store's timeout must not occupy a reader again at once.
@@ -251,7 +253,13 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, Semaph
         // Other nodes learn of growth only from a count, so one is made well before this node's share is used.
         bool hasGrown = _added > _limits?.MaxStoredBytes / 16;
         bool mayExceedBudget = Estimate.History > _limits?.MaxHistoryBytes;
-        return _countedAt is null || rested >= (hasGrown || mayExceedBudget ? Pause : MaxPauses * Pause);
+        bool isUrgent = hasGrown || mayExceedBudget;
+        if (_countedAt is not null && rested < (isUrgent ? Pause : MaxPauses * Pause))
+            return false;
+        if (isUrgent || MayBeNearlyFull)
+            return true;
+        _routineAt ??= database.Storage.ReserveRoutineCount();
+        return database.Environment.Elapsed >= _routineAt;
     }
 
     private async Task<bool> TryAsync(Func<Task> work)

@@ -7,6 +7,11 @@ namespace Iridium.Actors.Store;
 /// <summary>This node's <see cref="StorageAccount"/> for each tenant. It is thread-safe.</summary>
 internal sealed class StorageMeter(SqlDatabase database, ILogger logger)
 {
+    /// <summary>A count has about 25 statements, which is more than an event of a quiet tenant.</summary>
+    private static readonly TimeSpan RoutineInterval = TimeSpan.FromMilliseconds(250);
+
+    private readonly Lock _gate = new();
+    private TimeSpan _nextRoutineAt;
     private readonly ConcurrentDictionary<string, StorageAccount> _accounts = [];
     private readonly SemaphoreSlim _scans = new(1);
 
@@ -53,4 +58,16 @@ internal sealed class StorageMeter(SqlDatabase database, ILogger logger)
     /// Has a tenant counted again in the background, because rows were deleted or have become history.
     /// </summary>
     public void NoteChange(string tenant) => Add(tenant, 0);
+
+    /// <summary>Returns when a count that no limit depends on may start. Those of all tenants take turns.</summary>
+    public TimeSpan ReserveRoutineCount()
+    {
+        lock (_gate)
+        {
+            TimeSpan now = database.Environment.Elapsed;
+            TimeSpan start = _nextRoutineAt > now ? _nextRoutineAt : now;
+            _nextRoutineAt = start + RoutineInterval;
+            return start;
+        }
+    }
 }
