@@ -25,12 +25,13 @@ internal sealed class PostgreSqlTransaction(
     /// <summary>The index of the statement that follows <c>BEGIN</c>.</summary>
     private const int SettingsStatement = 1;
 
-    /// <summary>One transaction in this many has its connection plan its statements again.</summary>
+    /// <summary>A connection plans its statements again after this many of them, on average.</summary>
     /// <remarks>
     /// While a table is nearly empty, all indexes that begin with the tenant cost the same, and a plan can search any
-    /// of them by the tenant alone. PostgreSQL would keep that plan until it next analyzes the table.
+    /// of them by the tenant alone. PostgreSQL would keep that plan until it next analyzes the table. Transactions are
+    /// the wrong unit: a busy node has few large ones, and its tables grow fastest.
     /// </remarks>
-    private const int ReplanInterval = 128;
+    private const int ReplanInterval = 1024;
 
     /// <summary>The slowest transfer of arguments that is not mistaken for silence.</summary>
     private const int MinBytesPerMillisecond = 500;
@@ -54,6 +55,7 @@ internal sealed class PostgreSqlTransaction(
     private readonly List<PostgreSqlCommand> _pending = [];
     private readonly HashSet<SqlStatement> _required = [];
     private Task _roundTrip = Task.CompletedTask;
+    private int _statements;
     private int _rowsRead;
     private long _sentBytes;
     private bool _hasReply;
@@ -67,8 +69,6 @@ internal sealed class PostgreSqlTransaction(
     {
         Add($"BEGIN ISOLATION LEVEL {SqlText.Raw(isWrite ? "READ COMMITTED" : "REPEATABLE READ READ ONLY")}");
         Enqueue(LocalSettings());
-        if (_marker % ReplanInterval == 0)
-            Add($"DISCARD PLANS");
     }
 
     /// <summary>Returns whether a transaction was rolled back because of another one's locks.</summary>
@@ -122,6 +122,8 @@ internal sealed class PostgreSqlTransaction(
 
     public ValueTask CommitAsync()
     {
+        if (_marker % ReplanInterval < _statements)
+            Add($"DISCARD PLANS");
         Add($"COMMIT");
         _isCommitting = true;
         return FlushAsync();
@@ -148,6 +150,7 @@ internal sealed class PostgreSqlTransaction(
 
     protected override void Enqueue(SqlStatement statement)
     {
+        _statements++;
         if (_pending is not [.., var last] || !last.TryAdd(statement))
             _pending.Add(new PostgreSqlCommand(statement, _required));
     }
