@@ -103,6 +103,9 @@ internal sealed class WebhookCheck(
         string? hash = request.Parameter(BodyHashParameter);
         if (hash is not null && hash != Convert.ToHexStringLower(SHA256.HashData(request.Body.Span)))
             return $"The body did not match the parameter {BodyHashParameter}.";
+        // Only decoded fields are signed. A replay could unescape one, and pass it off as a multipart form.
+        if (hash is null && request.Body.Span.ContainsAny("\r\n"u8))
+            return "The form had a line break that was not percent-encoded.";
         if (SignedFieldsOf(request) is not { } fields)
             return $"The form had more than {ReceivedRequest.MaxFields:N0} fields.";
         byte[] rest = Encoding.UTF8.GetBytes(request.Query.Length > 0 ? $"?{request.Query}{fields}" : fields);

@@ -147,6 +147,15 @@ public sealed class WebhookSchemeTests
     }
 
     [Fact]
+    public void A_replay_to_Twilio_cannot_unescape_a_field_into_a_multipart_form()
+    {
+        (string, string) signature = ("x-twilio-signature", "vKqhQyodEoA98MTThvYp9vpxDNk=");
+
+        Assert.NotNull(Verify(new("twilio"), "key", "Body=a%0D%0Ab", 0, signature));
+        Assert.Null(Verify(new("twilio"), "key", "Body=a\r\nb", 0, signature));
+    }
+
+    [Fact]
     public void A_replay_to_Twilio_has_the_same_id_if_a_field_is_moved_into_its_query()
     {
         var sender = WebhookSender.Of(new("twilio"));
