@@ -258,6 +258,10 @@ public sealed class LimitOptions
     /// <remarks>The system's timers reject a longer time.</remarks>
     internal TimeSpan EffectiveHostCallTimeout =>
         HostCallTimeout.TotalDays > 24 ? TimeSpan.FromDays(24) : HostCallTimeout;
+
+    /// <summary>How long an HTTP request can take, whatever timeout its program gives it.</summary>
+    internal TimeSpan LongestHttpTimeout =>
+        HostCallTimeout.TotalMinutes > 5 ? EffectiveHostCallTimeout : TimeSpan.FromMinutes(5);
 }
 
 /// <summary>Where named programs are kept, and for how long. All nodes of a cluster must use the same store.</summary>

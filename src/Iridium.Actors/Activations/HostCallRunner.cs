@@ -4,6 +4,7 @@ using Iridium.Actors.Routing;
 using Iridium.Actors.Store;
 using Iridium.Actors.Tenants;
 using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Library.Modules.Programs;
 
 namespace Iridium.Actors.Activations;
 
@@ -51,6 +52,8 @@ internal sealed class HostCallRunner(
     public long Bytes { get; private set; }
 
     public bool IsInHostFunction => _functions.Count > 0;
+
+    public bool IsInHttpRequest => _functions.Values.Any(call => call.Name == HttpLibrary.SendFunction);
 
     private ProgramId Id => activation.Id;
 

@@ -228,6 +228,9 @@ internal interface IPassivationHost : ILimitHost
     /// <summary>Whether a host function is running. The node knows that without its worker's word.</summary>
     bool IsInHostFunction { get; }
 
+    /// <summary>Whether one of those functions is an HTTP request, which has its own timeout.</summary>
+    bool IsInHttpRequest { get; }
+
     /// <summary>Stops the host calls and the sends that are in flight. The next activation repeats them.</summary>
     void StopCalls();
 

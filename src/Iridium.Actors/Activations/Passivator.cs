@@ -98,8 +98,9 @@ internal sealed class Passivator(
             _eviction = Eviction.Overdue;
             _overdueAt = host.Milliseconds;
         }
+        TimeSpan timeout = host.IsInHttpRequest ? options.Limits.LongestHttpTimeout : options.Limits.HostCallTimeout;
         // Calls that queue for the tenant's limit on concurrency would otherwise keep the worker for a timeout each.
-        bool hasTimeLeft = host.Milliseconds - _overdueAt < options.Limits.HostCallTimeout.TotalMilliseconds;
+        bool hasTimeLeft = host.Milliseconds - _overdueAt < timeout.TotalMilliseconds;
         bool waitsForHost = host.IsInHostFunction && hasTimeLeft;
         if (_eviction == Eviction.Overdue && !waitsForHost)
             return true;

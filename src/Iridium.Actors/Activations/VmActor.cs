@@ -93,6 +93,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     bool IPassivationHost.IsInHostFunction => Calls is { IsInHostFunction: true };
 
+    bool IPassivationHost.IsInHttpRequest => Calls is { IsInHttpRequest: true };
+
     public static Props Props(Activation activation, ActivationSettings settings, PartsFactory createParts) =>
         Akka.Actor.Props.CreateBy(new Producer(activation, settings, createParts));
 

@@ -6,22 +6,38 @@ namespace Iridium.Actors.HostModules;
 internal sealed class HttpDeadline : IDisposable
 {
     private readonly Lock _lock = new();
+    private readonly CancellationTokenSource _total;
     private readonly CancellationTokenSource _source;
     private readonly double _seconds;
     private readonly double? _connectSeconds;
+    private double _phaseSeconds;
     private bool _hasSent;
 
-    /// <param name="connectSeconds">The time until it is sent; null if <paramref name="seconds"/> includes it.</param>
-    public HttpDeadline(double seconds, double? connectSeconds, CancellationToken cancellationToken)
+    /// <param name="connectSeconds">The time to connect; null if <paramref name="seconds"/> includes it.</param>
+    /// <param name="longest">The limit of all phases together.</param>
+    public HttpDeadline(double seconds, double? connectSeconds, TimeSpan longest, CancellationToken cancellationToken)
     {
         _seconds = seconds;
         _connectSeconds = connectSeconds;
-        _source = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        _source.CancelAfter(TimeSpan.FromSeconds(connectSeconds ?? seconds));
+        _total = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        _total.CancelAfter(longest);
+        _source = CancellationTokenSource.CreateLinkedTokenSource(_total.Token);
         Token = _source.Token;
+        BeginPhase(seconds);
     }
 
     public CancellationToken Token { get; }
+
+    /// <summary>Starts the time to connect. Reading secrets and getting an access token must not use it up.</summary>
+    public void BeginConnecting()
+    {
+        lock (_lock)
+        {
+            Token.ThrowIfCancellationRequested();
+            if (!_hasSent && _connectSeconds is { } seconds)
+                BeginPhase(seconds);
+        }
+    }
 
     /// <summary>Must precede the first byte. It throws after the deadline, so an unsent request stays unsent.</summary>
     public void BeginSending()
@@ -30,7 +46,7 @@ internal sealed class HttpDeadline : IDisposable
         {
             Token.ThrowIfCancellationRequested();
             if (!_hasSent && _connectSeconds is not null)
-                _source.CancelAfter(TimeSpan.FromSeconds(_seconds));
+                BeginPhase(_seconds);
             _hasSent = true;
         }
     }
@@ -41,10 +57,19 @@ internal sealed class HttpDeadline : IDisposable
         lock (_lock)
         {
             string type = _hasSent ? HttpFailure.Late : HttpFailure.LateToConnect;
-            double seconds = _hasSent ? _seconds : _connectSeconds ?? _seconds;
-            return HostException.As(type, $"{host} did not respond within {seconds} s");
+            return HostException.As(type, $"{host} did not respond within {_phaseSeconds} s");
         }
     }
 
-    public void Dispose() => _source.Dispose();
+    public void Dispose()
+    {
+        _source.Dispose();
+        _total.Dispose();
+    }
+
+    private void BeginPhase(double seconds)
+    {
+        _phaseSeconds = seconds;
+        _source.CancelAfter(TimeSpan.FromSeconds(seconds));
+    }
 }

@@ -16,9 +16,6 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
     /// <summary>Each secret of a request is read from the store and decrypted.</summary>
     private const int MaxSecrets = 8;
 
-    /// <summary>The longest timeout of a request, unless the limit for all host calls is longer.</summary>
-    private static readonly TimeSpan MaxTimeout = TimeSpan.FromMinutes(5);
-
     private readonly HttpTransport _transport = new(options, network);
     private readonly OAuthTokens _tokens = new(network.Time);
 
@@ -55,15 +52,14 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
         if (request.Method != HttpMethod.Get && request.Method != HttpMethod.Head)
             request = request.WithDefault("Idempotency-Key", $"{context.IdempotencyKey}");
         NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
-        double longest = Math.Max(MaxTimeout.TotalSeconds, node.Options.Limits.EffectiveHostCallTimeout.TotalSeconds);
-        double seconds = Math.Min(timeout > 0 ? timeout.Value : options.Timeout.TotalSeconds, longest);
-        // Two timeouts together must not exceed the limit either, so long ones become a single one.
-        bool isSeparate = connectTimeout > 0 && connectTimeout + seconds <= longest;
-        using var deadline = new HttpDeadline(seconds, isSeparate ? connectTimeout : null, cancellationToken);
+        TimeSpan longest = node.Options.Limits.LongestHttpTimeout;
+        double seconds = Math.Min(timeout > 0 ? timeout.Value : options.Timeout.TotalSeconds, longest.TotalSeconds);
+        double? connectSeconds = connectTimeout > 0 ? Math.Min(connectTimeout.Value, longest.TotalSeconds) : null;
+        using var deadline = new HttpDeadline(seconds, connectSeconds, longest, cancellationToken);
         try
         {
             long began = network.Time.GetTimestamp();
-            var exchange = new Exchange(_transport, _tokens, node, context, deadline.BeginSending, deadline.Token);
+            var exchange = new Exchange(_transport, _tokens, node, context, deadline, deadline.Token);
             string[] names = secret is null ? secrets ?? [] : [secret];
             HttpReply response = await exchange
                 .FollowAsync(request, names, followsRedirects)
@@ -96,7 +92,7 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
         OAuthTokens tokens,
         NodeServices node,
         HostCallContext context,
-        Action beginSending,
+        HttpDeadline deadline,
         CancellationToken cancellationToken
     )
     {
@@ -220,8 +216,11 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
         private Task<IPAddress[]> FindAddressesAsync(OutgoingRequest request, GrantCheck grants) =>
             transport.FindAddressesAsync(context.Tenant, request.Url, grants, node.Membership.View, cancellationToken);
 
-        private Task<HttpReply> SendAsync(OutgoingRequest request, IPAddress[] addresses) =>
-            transport.SendAsync(request, addresses, beginSending, cancellationToken);
+        private Task<HttpReply> SendAsync(OutgoingRequest request, IPAddress[] addresses)
+        {
+            deadline.BeginConnecting();
+            return transport.SendAsync(request, addresses, deadline.BeginSending, cancellationToken);
+        }
 
         private static HostException Withheld(OutgoingRequest request, string reason) =>
             new($"the request was sent, but the response from {request.Url.Host} is withheld: {reason}");

@@ -57,6 +57,20 @@ public sealed class PassivatorTests
     }
 
     [Fact]
+    public void An_eviction_waits_as_long_as_an_HTTP_request_can_take()
+    {
+        _test.World.Answers["IsInHostFunction"] = true;
+        _test.World.Answers["IsInHttpRequest"] = true;
+        _passivator.TryEvict();
+        Assert.False(_passivator.CheckEviction());
+
+        _test.World.Advance(TimeSpan.FromMinutes(4));
+        Assert.False(_passivator.CheckEviction());
+        _test.World.Advance(TimeSpan.FromMinutes(1));
+        Assert.True(_passivator.CheckEviction());
+    }
+
+    [Fact]
     public void Neither_an_eviction_nor_memory_pressure_interrupts_a_replay()
     {
         _test.StepTo(new ProgramState { IsRecovering = true });

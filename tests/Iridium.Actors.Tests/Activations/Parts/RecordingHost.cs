@@ -18,6 +18,7 @@ public class RecordingHost : DispatchProxy
             ["HasLease"] = true,
             ["HasCallsInFlight"] = false,
             ["IsInHostFunction"] = false,
+            ["IsInHttpRequest"] = false,
             ["HasRoomToRun"] = true,
             ["TakeSeat"] = true,
             ["FindLimit"] = null,
