@@ -206,7 +206,11 @@ public sealed class RunLifetimeTests : EventTest
         await Client.DeployAsync("app", Source(Prelude + Rules, "app.py", ("child", Child)));
         await PublishAsync("joined", "Ockham Park", "lovelace");
         await PublishAsync("joined", subject: "childless");
-        await Until(() => Database.Count("iridium_program WHERE ended_at IS NOT NULL") == 2);
+        await Until(() =>
+            Database.Count("iridium_program WHERE ended_at IS NOT NULL")
+                + Database.Count("iridium_run WHERE packed_instance IS NOT NULL")
+            == 2
+        );
         await RestartAsync();
         await Store.Events.SweepAsync(DateTimeOffset.UtcNow.AddDays(100));
         Assert.Equal((1, 1), (Alive(), Database.Count("iridium_program")));
