@@ -166,6 +166,7 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
     /// <remarks>The headers are not parsed, because that could change a quoted secret beyond recognition.</remarks>
     private static async Task<HttpReply> ReadAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {
+        Http10ClosingStream.Restore(response);
         string[][] headers =
         [
             .. from header in response.Headers.NonValidated.Concat(response.Content.Headers.NonValidated)
@@ -259,6 +260,7 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
                 ?? new SocketsHttpHandler
                 {
                     ConnectCallback = connect,
+                    PlaintextStreamFilter = (context, _) => new(new Http10ClosingStream(context.PlaintextStream)),
                     RequestHeaderEncodingSelector = OnWritingHeader,
                     SslOptions =
                     {

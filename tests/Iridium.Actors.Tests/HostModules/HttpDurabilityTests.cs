@@ -27,6 +27,8 @@ public sealed class HttpDurabilityTests : IAsyncLifetime
             except Exception as error:
                 return type(error).__name__
 
+        def twice(url): return [list(requests.post(url).headers) for _ in range(2)]
+
         def cookies(url, lines):
             for line in lines:
                 session.post(url + "/cookie", line)
@@ -149,6 +151,37 @@ public sealed class HttpDurabilityTests : IAsyncLifetime
             if (host == "other.test" && Interlocked.Increment(ref lookups) == 2)
                 repeated.SetResult();
             return [IPAddress.Loopback];
+        }
+    }
+
+    [Fact]
+    public async Task A_connection_is_not_reused_after_a_response_in_HTTP_1_0()
+    {
+        using var server = new TcpListener(IPAddress.Loopback, 0);
+        server.Start();
+        await using TestNode node = await StartAsync();
+        ProgramHandle app = await node.DeployAsync("app", Source);
+        Task answers = Task.WhenAll(AnswerOnceAsync(), AnswerOnceAsync());
+
+        var headers = await app.Call<string[][]>("twice", $"http://api.test:{((IPEndPoint)server.LocalEndpoint).Port}");
+
+        Assert.Equal(
+            [
+                ["Content-Length"],
+                ["Content-Length"],
+            ],
+            headers
+        );
+        await answers.WaitAsync(TestNode.Patience);
+
+        async Task AnswerOnceAsync()
+        {
+            using TcpClient client = await server.AcceptTcpClientAsync();
+            using var reader = new StreamReader(client.GetStream());
+            while (await reader.ReadLineAsync() is { Length: > 0 }) { }
+            await client.GetStream().WriteAsync("HTTP/1.0 200 OK\r\nContent-Length: 0\r\n\r\n"u8.ToArray());
+            // It closes as late as it can, so that a second request on this connection always fails.
+            await reader.ReadLineAsync();
         }
     }
 
