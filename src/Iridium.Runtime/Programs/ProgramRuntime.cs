@@ -267,11 +267,26 @@ internal sealed class ProgramRuntime
     /// <summary>Whether snapshots lack the heap, for a present that a retry replaces (benchmark <c>move</c>).</summary>
     public bool OmitsHeap { get; set; }
 
-    private ScheduledCall? NextScheduled =>
-        Host.NextTimer is { Program: "" } && Host.Events.IsStartingSerial(Current) ? null : Host.NextTimer;
+    private ScheduledCall? NextScheduled => Host.NextTimer is { } timer && !WaitsForHandler(timer) ? timer : null;
 
     private ScheduledCall? DueTimer =>
         NextScheduled is { } timer && timer.Due <= Journal.Clock.TimerTime && !IsHeld(timer) ? timer : null;
+
+    /// <remarks>
+    /// The handler of an earlier event can end the instance, which voids the timer. A message to another program cannot
+    /// be taken back, so it must not leave while that handler computes, or waits for the delivery of a send.
+    /// </remarks>
+    private bool WaitsForHandler(ScheduledCall timer)
+    {
+        if (timer.Program is "")
+            return Host.Events.IsStartingSerial(Current);
+        bool isSending = Host is { Pending: not null, Request: HostCallRequest.Send };
+        bool isProceeding = Execution.CanRun || Execution.IsWaitingForCommit || isSending;
+        return isProceeding
+            && !Host.Ending.HasBegun
+            && Inbox.First is { Event.PublishedAt: > 0 and var publishedAt }
+            && timer.Due > Journal.Clock.EndOfMillisecond(publishedAt);
+    }
 
     private bool IsHeld(ScheduledCall timer) => HoldsSchedules && timer.Recurrence is not null;
 

@@ -132,19 +132,32 @@ public sealed class EventOrderTests : EventTest
     }
 
     [Theory]
-    [InlineData("send(ring, after=3600)")]
-    [InlineData("send(instance('app', 'other').ring, after=3600)")]
-    public async Task An_event_that_ends_its_instance_in_time_voids_a_timer_that_is_overdue(string timer)
+    [InlineData("send(ring, after=3600)", 0)]
+    [InlineData("send(instance('app', 'other').ring, after=3600)", 0)]
+    [InlineData("send(instance('app', 'other').ring, after=3600)", 1_000_000)]
+    public async Task An_event_that_ends_its_instance_in_time_voids_a_timer_that_is_overdue(string timer, int work)
     {
-        const string Close =
-            "@on('close', per='subject')\ndef close(event):\n    send(instance('app', 'other').bye)\n    end(me())\n";
+        string close = $"""
+            @on('close', per='subject')
+            def close(event):
+                send(instance('app', 'other').bye)
+                for n in range({work}): str(n)
+                end(me())
+
+            """;
         FakeTimeProvider time = await RestartWithClockAsync();
-        await DeployAsync("app", $"{Alarm(timer)}{Close}def bye(): note('bye')");
+        await DeployAsync("app", $"{Alarm(timer)}{close}def bye(): note('bye')");
         await PublishAsync("set");
         await Until(() => Runs("succeeded") == 1);
 
         await PublishDuringPauseAsync("close", time);
 
+        await Until(() =>
+        {
+            // The instance reads its inbox again only after a pause.
+            time.Advance(TimeSpan.FromMilliseconds(10));
+            return Database.Count("iridium_program WHERE ended_at IS NOT NULL") == 1;
+        });
         await NotesAsync("bye");
     }
 
