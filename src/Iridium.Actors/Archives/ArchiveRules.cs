@@ -72,6 +72,9 @@ internal sealed class ArchiveRules
         }
     }
 
+    /// <summary>Returns the hash of a version's template, or null if the archive lacks that version.</summary>
+    public string? FindTemplate(string deployment, int version) => _versions.GetValueOrDefault((deployment, version));
+
     /// <summary>Returns what the programs of a template in the archive are made from.</summary>
     public ProgramOrigin OriginOf(string template) =>
         _templates.GetValueOrDefault(template) ?? throw new InvalidDataException("a template is missing");

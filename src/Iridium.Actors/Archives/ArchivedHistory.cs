@@ -57,6 +57,8 @@ internal sealed class ArchivedHistory(Stream archive, CancellationToken cancella
             }
             if (isWanted)
                 Keep(record, reader.Rules);
+            if (_program is null && record.Run is { PackedInstance.IsEmpty: false } run && run.Program == name)
+                Unpack(run, ProgramId.Parse(header.Tenant, run.Program), reader.Rules);
         }
         long count = reader.Rules.Programs;
         if (_program is not null && (name is not null || count == 1))
@@ -68,6 +70,24 @@ internal sealed class ArchivedHistory(Stream archive, CancellationToken cancella
                 ? $"The archive does not have exactly one program. {contents}"
                 : $"The archive has no program '{name}'. {contents}"
         );
+    }
+
+    private void Unpack(ArchivedRun run, ProgramId id, ArchiveRules rules)
+    {
+        PackedInstance packed = PackedInstance.Parser.ParseFrom(run.PackedInstance);
+        if (
+            rules.FindTemplate(id.Deployment, run.PackedVersion) is not { } template
+            || !packed.HasRunOn(new BlobHash(template))
+        )
+            return;
+        var program = new ArchivedProgram
+        {
+            Name = id.Name,
+            Template = template,
+            Fuel = packed.Fuel,
+        };
+        Keep(new ArchiveRecord { Program = program }, rules);
+        _entries.AddRange(packed.History.Entries);
     }
 
     private void Keep(ArchiveRecord record, ArchiveRules rules)

@@ -191,6 +191,18 @@ public sealed class PackedInstanceTests : EventTest
     }
 
     [Fact]
+    public async Task Its_instance_can_be_debugged_from_the_archive_of_its_deployment()
+    {
+        ProgramHandle program = await RunAsync();
+        byte[] archive = await Client.ExportAsync(new ExportOptions { Deployment = "app" });
+
+        IProgramHistory history = await IridiumArchive.OpenHistoryAsync(new MemoryStream(archive), program.Id.Name);
+
+        history.GoTo(history.End);
+        Assert.Equal("before\nafter\n", history.Output);
+    }
+
+    [Fact]
     public async Task The_rows_of_a_host_call_that_was_never_settled_go_with_the_instance()
     {
         await DeployAsync("app", "@on('go')\ndef go(event): wait()");
