@@ -147,7 +147,7 @@ internal sealed partial class OutboxRelay(
                 await PublishTogetherAsync(page, tenant, pass, done);
             foreach (OutboxEvent row in page.Skip(done.Count).Where(row => !held.Contains(row.Subject)))
             {
-                if (await TryPublishAsync(row, tenant, held))
+                if (await TryPublishAsync(row, tenant, pass))
                     done.Add(row);
                 if (Stopwatch.GetElapsedTime(began) > Slice)
                     return TimeSpan.Zero;
@@ -198,24 +198,14 @@ internal sealed partial class OutboxRelay(
     }
 
     /// <summary>Publishes a row, or holds its subject if the fault lies with this event alone.</summary>
-    private async Task<bool> TryPublishAsync(OutboxEvent row, string tenant, List<string> held)
+    private async Task<bool> TryPublishAsync(OutboxEvent row, string tenant, Pass pass)
     {
+        List<string> held = pass.Held;
         IIridiumClient iridium = services.GetRequiredService<IIridiumClient>();
         try
         {
             // If the database ignores case, the pass also finds the rows of another tenant.
-            await iridium.ForTenant(row.Tenant).PublishAsync(Read(row), _stopping.Token);
-            return true;
-        }
-        catch (IdempotencyKeyConflictException conflict)
-        {
-            // No attempt can succeed, and the event is not the one that has this id. So it needs another, which is the
-            // same in every replica.
-            IridiumEvent other = Read(row);
-            byte[] hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{other.Id}\n{other.Type}\n{other.Subject}"));
-            string id = Convert.ToHexStringLower(hash, 0, 16);
-            await iridium.ForTenant(row.Tenant).PublishAsync(other with { Id = id }, _stopping.Token);
-            LogNewId(conflict, row.Number, id);
+            await PublishAsync(iridium.ForTenant(row.Tenant), row, pass);
             return true;
         }
         catch (Exception failure) when (failure is PayloadTooLargeException || !AffectsAllEvents(failure))
@@ -228,6 +218,30 @@ internal sealed partial class OutboxRelay(
 
         static bool AffectsAllEvents(Exception failure) =>
             failure is IridiumException or UnauthorizedAccessException or OperationCanceledException;
+    }
+
+    private async Task PublishAsync(IIridiumClient client, OutboxEvent row, Pass pass)
+    {
+        IridiumEvent published = Read(row);
+        if (pass.Conflict?.Event != (row.Tenant, row.CloudEvent))
+        {
+            try
+            {
+                await client.PublishAsync(published, _stopping.Token);
+                return;
+            }
+            catch (IdempotencyKeyConflictException conflict)
+            {
+                pass.Conflict = ((row.Tenant, row.CloudEvent), conflict);
+                pass.UsesBatches = false;
+            }
+        }
+        // No attempt can succeed, and the event is not the one that has this id. So it needs another, which is the
+        // same in every replica.
+        byte[] hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{published.Id}\n{published.Type}\n{published.Subject}"));
+        string id = Convert.ToHexStringLower(hash, 0, 16);
+        await client.PublishAsync(published with { Id = id }, _stopping.Token);
+        LogNewId(pass.Conflict!.Value.Error, row.Number, id);
     }
 
     private async Task<T> WithContextAsync<T>(Func<DbContext, Task<T>> work)
@@ -274,5 +288,8 @@ internal sealed partial class OutboxRelay(
 
         /// <summary>False after a rejection, or each batch would use the rate that a single attempt needs.</summary>
         public bool UsesBatches { get; set; } = true;
+
+        /// <summary>The latest event whose id was taken. Trying that id again could use all of a low rate.</summary>
+        public ((string Tenant, string CloudEvent) Event, Exception Error)? Conflict { get; set; }
     }
 }

@@ -55,6 +55,21 @@ public sealed class OutboxTests
     }
 
     [Fact]
+    public async Task An_event_with_the_id_of_another_is_published_at_a_rate_that_never_allows_two_attempts_at_once()
+    {
+        await using Shop shop = await Shop.StartAsync();
+        await shop.Acme.PublishAsync(new IridiumEvent("other") { Id = "41" });
+        var tenants = shop.Services.GetRequiredService<IIridiumTenants>();
+        await tenants.SetLimitsAsync("acme", new TenantLimits { MaxCallsPerSecond = 1 });
+        await using ShopDb db = shop.Open();
+
+        db.Publish("acme", new IridiumEvent("counted", new Counted(7)) { Id = "41", Subject = "a" });
+        await db.SaveChangesAsync();
+
+        Assert.Equal([7], await shop.SeenAsync());
+    }
+
+    [Fact]
     public async Task An_event_with_the_id_of_another_is_published_once_and_holds_nothing()
     {
         await using Shop shop = await Shop.StartAsync();
