@@ -74,7 +74,8 @@ public interface IDeploymentHandle
     );
 
     /// <summary>
-    /// Deploys the previous source as a new version; during a canary, the stable source. It does not undo migrations.
+    /// Deploys the previous source and settings as a new version; during a canary, the stable ones. It does not undo
+    /// migrations.
     /// </summary>
     /// <param name="options">As for <see cref="IIridiumClient.DeployAsync"/>.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -82,6 +83,23 @@ public interface IDeploymentHandle
     /// There is no earlier version, the plan rejected it, or another deploy came first.
     /// </exception>
     Task<Deployment> RollbackAsync(DeployOptions? options = null, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Deploys the latest version's code with other values of its <see cref="Deployment.Settings"/>. That is a new
+    /// version with a plan, unless no value changes. During a canary, only the canary's keys get it.
+    /// </summary>
+    /// <param name="values">As for <see cref="DeployOptions.Settings"/>, which they replace.</param>
+    /// <param name="options">As for <see cref="IIridiumClient.DeployAsync"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="ArgumentException">
+    /// There is no setting with one of the names, or a value has the wrong type or makes a schedule invalid.
+    /// </exception>
+    /// <exception cref="DeploymentRejectedException">The plan rejected it, or another deploy came first.</exception>
+    Task<Deployment> SetSettingsAsync(
+        IReadOnlyDictionary<string, object?> values,
+        DeployOptions? options = null,
+        CancellationToken cancellationToken = default
+    );
 
     /// <summary>Gives the canary version to all keys. Without a canary it changes nothing.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>

@@ -75,6 +75,9 @@ public sealed record Deployment
     /// <summary>The version's subscriptions and schedules, in the order of its source.</summary>
     public ImmutableArray<DeploymentTrigger> Triggers { get; init; } = [];
 
+    /// <summary>The version's settings and their values, in the order of its source.</summary>
+    public ImmutableArray<DeploymentSetting> Settings { get; init; } = [];
+
     /// <summary>
     /// For the latest version, when a schedule next occurs; <see langword="null"/> if none will. During a pause this
     /// can be in the past, and that occurrence then runs when the pause ends.
@@ -149,6 +152,13 @@ public sealed record DeployOptions
     /// arguments.
     /// </summary>
     public IReadOnlyList<string>? Arguments { get; init; }
+
+    /// <summary>
+    /// Values for the source's settings, by name: strings, numbers, Booleans, lists of those, or their JSON elements.
+    /// <see langword="null"/> resets one to its default. The others keep the values that have been chosen for them.
+    /// </summary>
+    /// <remarks>A name or a value that does not fit makes the deploy throw <see cref="ArgumentException"/>.</remarks>
+    public IReadOnlyDictionary<string, object?>? Settings { get; init; }
 
     /// <summary>
     /// Ends instances that have been idle for this long without a timer, a waiting task or an open failure. The next

@@ -54,7 +54,8 @@ internal sealed class PythonTests(PythonScript script, PythonModule source)
         string text = $"""
             import _testing
             from _fakes import serve
-            from _testing import advance, click, collect, failures, forward, report_nearly_full, run, set_state
+            from _testing import advance, click, collect, failures, forward, report_nearly_full, run
+            from _testing import set_settings, set_state
             def load(): return _testing.load(import_all)
             def import_all():
                 {string.Join("; ", names.Select(name => $"import {name} as module; yield module"))}

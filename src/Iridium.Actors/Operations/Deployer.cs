@@ -66,7 +66,7 @@ internal sealed class Deployer(
         ?? throw new ProgramNotFoundException($"There is no deployment '{name}'.");
 
     /// <param name="script">
-    /// The settings of a durable script; null for a service, or to keep the deployment's settings.
+    /// The options of a durable script; null for a service, or to keep the deployment's options.
     /// </param>
     public async Task<Candidate> PrepareAsync(
         ProgramImage image,
@@ -99,6 +99,15 @@ internal sealed class Deployer(
         Template template = await node.Catalog.GetTemplateAsync(tenant, earlier.Template.Hex).ConfigureAwait(false);
         var image = new ProgramImage(template.File, await store.Blobs.GetAsync(earlier.Image).ConfigureAwait(false));
         return await PrepareAsync(image, template, current, template.Warnings, earlier.Version).ConfigureAwait(false);
+    }
+
+    /// <summary>Prepares the code of the latest version again, for other settings.</summary>
+    public async Task<Candidate> PrepareSettingsAsync(Rollout current)
+    {
+        DeploymentRecord latest = current.Latest;
+        Template template = await node.Catalog.GetTemplateAsync(tenant, latest.Template.Hex).ConfigureAwait(false);
+        var image = new ProgramImage(template.File, await store.Blobs.GetAsync(latest.Image).ConfigureAwait(false));
+        return await PrepareAsync(image, template, current, template.Warnings, rolledBackTo: 0).ConfigureAwait(false);
     }
 
     public async Task<DeploymentPlan> PlanAsync(Candidate candidate)
@@ -146,7 +155,7 @@ internal sealed class Deployer(
         };
         cancellationToken.ThrowIfCancellationRequested();
         string rollback = template.RolledBackTo > 0 ? $", a rollback to version {template.RolledBackTo}" : "";
-        string action = $"deploy version {record.Version} of {name}{rollback}";
+        string action = $"deploy version {record.Version} of {name}{rollback}{DescribeSettings(candidate)}";
         if (
             !await RecordAsync(action, record.Canary?.Percent, store.Deployments.AddAsync(record)).ConfigureAwait(false)
         )
@@ -210,6 +219,19 @@ internal sealed class Deployer(
                 $"A plan replays from 0 to {MaxReplayCalls:N0} calls of each instance.",
             _ => null,
         };
+
+    /// <summary>Names the settings that get other values. The audit log must not have those, which can be personal.</summary>
+    private static string DescribeSettings(Candidate candidate)
+    {
+        string[] changed =
+        [
+            .. from setting in candidate.Template.Settings
+            let before = candidate.Previous?.Template.Settings.FirstOrDefault(one => one.Name == setting.Name)
+            where setting.Chosen != (before?.Chosen ?? "")
+            select setting.Name,
+        ];
+        return changed is [] ? "" : $", setting {string.Join(", ", changed)}";
+    }
 
     private static void Sign(Template template, DeployOptions options)
     {
@@ -284,12 +306,10 @@ internal sealed class Deployer(
         return (await tools.AskAsync<Examined>(new Examine(image), cancellationToken).ConfigureAwait(false)).Summary;
     }
 
-    /// <param name="settings">
-    /// A template whose settings the version takes; null for those of the current version.
-    /// </param>
+    /// <param name="model">A template whose options the version takes; null for those of the current version.</param>
     private async Task<Candidate> PrepareAsync(
         ProgramImage image,
-        Template? settings,
+        Template? model,
         Rollout? current,
         IEnumerable<StoredWarning> warnings,
         int rolledBackTo
@@ -306,25 +326,30 @@ internal sealed class Deployer(
         int version = current?.Latest.Version ?? 0;
         if (options.ExpectedVersion is { } expected && expected != version)
             throw Overtaken();
-        // A rollback's image has a base, which was computed with other settings.
+        // A rollback's image has a base, which was computed with other arguments.
         image = image with { Bytes = ImageFormat.WithBase(image.Bytes, []) };
         Blob blob = node.Catalog.Intern(tenant, image.Bytes);
         ImageSummary summary = await ExamineAsync(blob).ConfigureAwait(false);
         StoredVersion? previous = current is null
             ? null
             : await LoadPreviousAsync(current.Latest, image, summary).ConfigureAwait(false);
-        settings ??= previous?.Template ?? new Template { Kind = (int)ProgramKind.Service };
-        var template = Template.For(summary, blob.Hash, image.File, settings.ProgramKind);
-        template.Restart = settings.Restart;
-        template.IsInputClosed = settings.IsInputClosed;
+        model ??= previous?.Template ?? new Template { Kind = (int)ProgramKind.Service };
+        Template? chooser = rolledBackTo > 0 ? model : previous?.Template;
+        TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
+        summary = await new SettingChooser(name, options.Settings, tools, cancellationToken)
+            .ApplyAsync(blob, summary, kept: chooser?.ParsedSettings ?? [])
+            .ConfigureAwait(false);
+        var template = Template.For(summary, blob.Hash, image.File, model.ProgramKind);
+        template.Restart = model.Restart;
+        template.IsInputClosed = model.IsInputClosed;
         template.Deployment = name;
         template.Version = version + 1;
         template.Prunes = options.Prune;
         template.RolledBackTo = rolledBackTo;
         template.Arguments.AddRange(
-            options.Arguments is { } arguments ? context.CheckStrings(arguments, nameof(options)) : settings.Arguments
+            options.Arguments is { } arguments ? context.CheckStrings(arguments, nameof(options)) : model.Arguments
         );
-        template.Environment.AddRange(settings.Environment);
+        template.Environment.AddRange(model.Environment);
         template.Warnings.AddRange(warnings);
         Sign(template, options);
         // A rollback keeps the current grants, so that it never brings back one that was taken away.

@@ -227,6 +227,27 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         return await deployer.DeployAsync(candidate).ConfigureAwait(false);
     }
 
+    public async Task<Deployment> SetSettingsAsync(
+        IReadOnlyDictionary<string, object?> values,
+        DeployOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        (Deployer deployer, Candidate candidate) = await PrepareSettingsAsync(values, options, cancellationToken).ConfigureAwait(false);
+        return await deployer.DeployAsync(candidate).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns the plan of <see cref="SetSettingsAsync"/>, and changes nothing.</summary>
+    public async Task<DeploymentPlan> PlanSettingsAsync(
+        IReadOnlyDictionary<string, object?> values,
+        DeployOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        (Deployer deployer, Candidate candidate) = await PrepareSettingsAsync(values, options, cancellationToken).ConfigureAwait(false);
+        return await deployer.PlanAsync(candidate).ConfigureAwait(false);
+    }
+
     public async Task<Deployment> PromoteAsync(CancellationToken cancellationToken = default)
     {
         Deployer deployer = await OpenAsync(options: null, cancellationToken).ConfigureAwait(false);
@@ -312,6 +333,25 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
     }
 
     public override string ToString() => name;
+
+    private async Task<(Deployer, Candidate)> PrepareSettingsAsync(
+        IReadOnlyDictionary<string, object?> values,
+        DeployOptions? options,
+        CancellationToken cancellationToken
+    )
+    {
+        ArgumentNullException.ThrowIfNull(values);
+        Deployer reader = await OpenAsync(options, cancellationToken).ConfigureAwait(false);
+        Rollout current = await reader.ReadAsync().ConfigureAwait(false);
+        // Without its share, a change of a number would give a canary's code to all keys.
+        options = (options ?? new DeployOptions()) with
+        {
+            Settings = values,
+            CanaryPercent = options?.CanaryPercent ?? current.Latest.Canary?.Percent,
+        };
+        Deployer deployer = await OpenAsync(options, cancellationToken).ConfigureAwait(false);
+        return (deployer, await deployer.PrepareSettingsAsync(current).ConfigureAwait(false));
+    }
 
     private async Task<Redeliverer> GetRedelivererAsync(CancellationToken cancellationToken)
     {

@@ -114,6 +114,7 @@ internal sealed class ProgramCatalog(StoreSession session, TenantRegistry tenant
             Canary = record.Canary,
             State = record.State,
             Triggers = [.. template.ParsedHandlers.Select(Describe)],
+            Settings = DeploymentSettings.Of(template.ParsedSettings),
             NextOccurrence = ScheduleState.Parse(record.Schedules).Min(schedule => schedule.Next),
             RolledBackTo = template.RolledBackTo > 0 ? template.RolledBackTo : null,
             Author = template.Author.Length > 0 ? template.Author : null,
@@ -153,6 +154,7 @@ internal sealed class ProgramCatalog(StoreSession session, TenantRegistry tenant
             + template.Environment.Count
             + 2 * template.HostFunctions.Count
             + 4 * template.Warnings.Count
+            + template.Settings.Sum(setting => 5 + setting.Choices.Count)
             + template.Migrations.Count;
         return EntryBytes + 2L * template.CalculateSize() + (long)StringBytes * strings;
     }

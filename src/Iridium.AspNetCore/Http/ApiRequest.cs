@@ -200,7 +200,8 @@ internal sealed class ApiRequest(
         IEnumerable<string> names = ApiJson
             .Options.GetTypeInfo(typeof(T))
             .Properties.Select(one => one.IsRequired ? $"{one.Name} (required)" : one.Name);
-        throw ApiProblem.BadRequest($"The body {problem}. Its properties are {string.Join(", ", names)}.");
+        string known = names.Any() ? $" Its properties are {string.Join(", ", names)}." : "";
+        throw ApiProblem.BadRequest($"The body {problem}.{known}");
     }
 
     /// <remarks>Encoding a result without escapes would only copy it, through a much larger buffer.</remarks>

@@ -98,9 +98,9 @@ internal static class DeploymentRoutes
     private static SourceFile[] FilesOf(IEnumerable<PythonModule> modules) =>
         [.. modules.Select(module => new SourceFile(module.File, module.Text))];
 
-    /// <summary>Warnings quote the source, which a role such as call or operate may not see.</summary>
+    /// <summary>Warnings and settings quote the source, which a role such as call or operate may not see.</summary>
     private static Deployment ForCaller(ApiRequest request, Deployment deployment) =>
-        request.Caller.HasAny(IridiumRoles.Read | IridiumRoles.Deploy) ? deployment : deployment with { Warnings = [] };
+        request.Caller.HasAny(IridiumRoles.Read | IridiumRoles.Deploy) ? deployment : deployment with { Warnings = [], Settings = [] };
 
     private static async Task<DeploymentDetails> DescribeAsync(ApiRequest request)
     {
@@ -149,7 +149,7 @@ internal static class DeploymentRoutes
         );
     }
 
-    private static async Task<Deployment> FindAsync(ApiRequest request) =>
+    public static async Task<Deployment> FindAsync(ApiRequest request) =>
         await request.Client.GetDeploymentAsync(request.Segment("deployment"), request.Cancellation)
         ?? throw NotFound(request);
 

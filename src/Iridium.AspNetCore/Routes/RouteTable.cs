@@ -28,6 +28,7 @@ internal sealed class RouteTable
             .. FileRoutes.All,
             .. NotebookRoutes.All,
             .. DeploymentRoutes.All,
+            .. SettingRoutes.All,
             .. RolloutRoutes.All,
             .. new JobRoutes(services).All,
             .. BatchRoutes.All,

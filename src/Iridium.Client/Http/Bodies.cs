@@ -46,7 +46,7 @@ internal sealed record LinkRequest
 
 internal sealed record CreatedLink([property: JsonRequired] string Url);
 
-/// <summary>The properties of <see cref="DeployOptions"/> that deploys, rollbacks and their plans share.</summary>
+/// <summary>The properties of <see cref="DeployOptions"/> that deploys, rollbacks, settings and plans share.</summary>
 internal record RolloutRequest
 {
     public int? CanaryPercent { get; init; }
@@ -67,6 +67,8 @@ internal record RolloutRequest
 
     public string? Note { get; init; }
 
+    public Dictionary<string, object?>? Settings { get; init; }
+
     /// <param name="author">The caller's name. A request cannot choose it.</param>
     public virtual DeployOptions ToOptions(string author)
     {
@@ -74,6 +76,7 @@ internal record RolloutRequest
         {
             Author = author,
             Note = Note,
+            Settings = Settings,
             CanaryPercent = CanaryPercent,
             Prune = Prune,
             Force = Force,
@@ -127,6 +130,7 @@ internal sealed record DeployRequest(
             ReplayCalls = options.ReplayCalls,
             ExpectedVersion = options.ExpectedVersion,
             Note = options.Note,
+            Settings = options.Settings?.ToDictionary(),
         };
 
     public override DeployOptions ToOptions(string author) =>

@@ -73,6 +73,11 @@ internal sealed class RolloutCommands
             "duration",
             "End instances that have been idle for this long, such as 30d; later versions keep it; 0 is never"
         );
+        var set = new ValueOption<string[]>(
+            "--set",
+            "name=value",
+            "Choose the value of a setting; repeat it for each; the others keep the values that were chosen"
+        );
         var deployment = new TextArgument("deployment", "The deployment's name");
         var program = new TextArgument("program", "deployment or deployment/key");
         var point = new Option<string>("--to")
@@ -108,6 +113,8 @@ internal sealed class RolloutCommands
                         ? GrantArguments.Apply([], changes, "--grant").Deserialize<Grants>(ClientJson.Options)
                         : null,
                 };
+                if (session.Get(set) is [_, ..] values)
+                    body = body with { Settings = SettingArguments.Parse(values, body.Source) };
                 return DeployAsync(session, PathOf(NameOf(session)), body, sources.File);
             }
         }
@@ -125,18 +132,19 @@ internal sealed class RolloutCommands
             new ClientCommand(
                 "deploy",
                 "Deploy a Python module, or upgrade its instances to changed source",
-                [file, name, .. _dependencies.All, grants, expireAfter, _watch, .. Shared],
+                [file, name, .. _dependencies.All, set, grants, expireAfter, _watch, .. Shared],
                 DeployFileAsync
             ),
+            DefineSettings(),
             new ClientCommand(
                 "start",
                 "Deploy a Python module, and start its singleton without waiting for a call",
-                [file, arguments, name, .. _dependencies.All, _force, _allowFailures],
+                [file, arguments, name, .. _dependencies.All, set, _force, _allowFailures],
                 StartAsync
             ),
             new ClientCommand(
                 "rollback",
-                "Deploy a deployment's previous source as a new version",
+                "Deploy a deployment's previous source and settings as a new version",
                 [deployment, .. Shared],
                 session => DeployAsync(session, $"{PathOf(session.Get(deployment))}/rollback", new RolloutRequest())
             ),
@@ -170,6 +178,43 @@ internal sealed class RolloutCommands
             ),
         ];
     }
+
+    private ClientCommand DefineSettings()
+    {
+        var deployment = new TextArgument("deployment", "The deployment's name");
+        var values = new ListArgument("values", "New values, such as DAYS=3 or TAGS=vip,new; without any, it lists the settings");
+        var reset = new ValueOption<string[]>("--reset", "name", "Let a setting follow its default again; repeat it for each");
+        return new ClientCommand(
+            "settings",
+            "List a deployment's settings, or deploy its code with other values",
+            [deployment, values, reset, .. Shared],
+            async session =>
+            {
+                string path = PathOf(session.Get(deployment));
+                var settings = (await session.Api.GetAsync<DeploymentDetails>(path))
+                    .Part<Deployment>(nameof(DeploymentDetails.Deployment))
+                    .Part<DeploymentSetting[]>(nameof(Deployment.Settings));
+                Dictionary<string, object?> changes = SettingArguments.Parse(session.Get(values) ?? [], settings.Value);
+                foreach (string name in session.Get(reset) ?? [])
+                    changes[name] = null;
+                if (changes.Count > 0)
+                    await DeployAsync(session, $"{path}/settings", new RolloutRequest { Settings = changes });
+                else
+                    await PrintSettingsAsync(session, session.Get(deployment), settings);
+            }
+        );
+    }
+
+    private static Task PrintSettingsAsync(ClientSession session, string name, Received<DeploymentSetting[]> settings) =>
+        session.PrintTableAsync(
+            settings.Items<DeploymentSetting>(),
+            $"{name} has no settings. A script declares one as in `DAYS: int = setting(7, \"Days to wait\")`.",
+            ("NAME", row => row.Name),
+            ("VALUE", row => row.Value.GetRawText()),
+            ("DEFAULT", row => row.Default.GetRawText()),
+            ("TYPE", SettingArguments.TypeOf),
+            ("DESCRIPTION", row => row.Description)
+        );
 
     private static void PrintUpgrade(ClientSession session, JobDescription job) =>
         session.Print(
@@ -238,7 +283,7 @@ internal sealed class RolloutCommands
         return (problem, "correct the source; --allow-failures deploys anyway");
     }
 
-    /// <param name="file">The main module; null for a rollback.</param>
+    /// <param name="file">The main module; null for a rollback or a change of settings.</param>
     private async Task DeployAsync(ClientSession session, string path, RolloutRequest body, string? file = null)
     {
         bool isDryRun = session.Get(_dryRun);

@@ -32,6 +32,9 @@ internal enum SlotUse
 
     /// <summary>Top-level code reads it, or imports it into another module.</summary>
     PassedOn = 128,
+
+    /// <summary><c>setting()</c> gives it its value.</summary>
+    Setting = 256,
 }
 
 /// <summary>
@@ -88,6 +91,8 @@ internal sealed class VersionFacts
     /// The migrations in source order. Those of an imported module come before those of its importer.
     /// </summary>
     public IReadOnlyList<(int Module, string Name)> Migrations => _migrations;
+
+    public bool HasSettings { get; private set; }
 
     /// <summary>The attribute names that some function of the program assigns.</summary>
     public HashSet<string> AssignedAttributes { get; } = [];
@@ -229,6 +234,7 @@ internal sealed class VersionFacts
             return;
         RuntimeHelpers.EnsureSufficientExecutionStack();
         string imported = "";
+        bool isInSetting = false;
         EncodedInstruction previous = default;
         foreach (EncodedInstruction instruction in EncodedInstruction.AllOf(main))
         {
@@ -245,6 +251,13 @@ internal sealed class VersionFacts
                 ReadModule(other);
             else if (instruction.Opcode == Opcode.Prelude && TextOf(instruction) == "import_all")
                 ReadStarImport(module, imported);
+            else if (instruction.Opcode == Opcode.Prelude && TextOf(instruction) == SettingReader.PreludeFunction)
+                HasSettings = isInSetting = true;
+            else if (instruction.Opcode == Opcode.Setglobal && isInSetting)
+            {
+                Note(instruction.D, SlotUse.Setting);
+                isInSetting = false;
+            }
             else if (instruction.Opcode == Opcode.Setglobal && previous.Opcode is Opcode.Import or Opcode.Importfrom)
                 NoteImport(instruction.D, imported, previous.Opcode == Opcode.Importfrom ? TextOf(previous) : null);
             previous = instruction;

@@ -222,7 +222,7 @@ internal sealed class CellAnalysis
             if (IsInAsyncFunction(dropped.Scope) && dropped.Call.Function is Expression.Name)
                 _deferred.Add(dropped.Call);
         }
-        foreach ((string name, Scope scope, object? source) in _names.Bindings)
+        foreach ((string name, Scope scope, object? source, _) in _names.Bindings)
         {
             bool isUnused =
                 IsInAsyncFunction(scope) && scope.Find(name)?.Owner == scope && !used.Contains((scope, name));

@@ -16,7 +16,9 @@ internal sealed partial class FunctionCompiler
         int callee = target == _top - 1 && !IsVariable(target) ? target : Temporary();
         _top = callee + 1;
         bool plain = call.Arguments.Length <= ChunkLength && call.Arguments.All(argument => !argument.IsUnpacked);
-        if (IsSuperWithoutArguments(call))
+        if (Array.FindIndex(_module.Settings, site => ReferenceEquals(site.Call, call)) is >= 0 and var setting)
+            ReadSetting(setting, callee);
+        else if (IsSuperWithoutArguments(call))
             CallSuper(call, callee);
         else if (plain && call.Function is Expression.Attribute method)
             CallMethod(call, method, callee);
@@ -33,6 +35,20 @@ internal sealed partial class FunctionCompiler
         if (_scope != _frame && IsCallOfLocals(call))
             AddInlineVariables(callee);
         Move(target, callee);
+    }
+
+    /// <summary>The value is asked of the host, so that one image serves deployments with any values.</summary>
+    private void ReadSetting(int number, int callee)
+    {
+        (Setting setting, Expression.Call call) = _module.Settings[number];
+        int arguments = Temporaries(3);
+        At(call.Span);
+        Emit(Opcode.Prelude, callee, d: StringConstant(SettingReader.PreludeFunction));
+        LoadConstant((long)Setting.FirstIndex - number, arguments);
+        LoadConstant(setting.Default, arguments + 1);
+        LoadConstant(setting.Type, arguments + 2);
+        Emit(Opcode.Callv, callee, 3, 0, -1);
+        _top = callee + 1;
     }
 
     private bool IsCallOfLocals(Expression.Call call) =>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Iridium.Actors;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Names;
@@ -11,7 +12,8 @@ namespace Iridium.Palladium.Code;
 /// Reads the subscriptions of a module from its source. Events must find their handlers before any instance exists, so
 /// a use of <c>on</c> that only a run would reveal is an error.
 /// </summary>
-internal sealed class HandlerReader(SourceModule module)
+/// <param name="settings">The module's settings, with the values that its schedules use.</param>
+internal sealed class HandlerReader(SourceModule module, ImmutableArray<Setting> settings)
 {
     /// <summary>Starts a line of the stub of <c>host</c> that declares a type of events.</summary>
     public const string Declaration = "# event ";
@@ -20,18 +22,25 @@ internal sealed class HandlerReader(SourceModule module)
 
     private readonly Origins _origins = new(module, name => name is Package or "datetime");
 
-    /// <param name="name">One of the image's modules; empty for the first.</param>
-    public static IEnumerable<Handler> Of(VerifiedImage image, string name) =>
+    private HandlerReader(SourceModule module)
+        : this(module, module.Settings) { }
+
+    /// <summary>The first schedule that is invalid: why, and which settings it has read.</summary>
+    public (string Problem, ImmutableArray<string> Settings)? InvalidSchedule { get; private set; }
+
+    /// <summary>Parses a module of an image; null if it can have neither handlers nor settings.</summary>
+    /// <param name="name">Empty for the first.</param>
+    public static SourceModule? Parse(VerifiedImage image, string name) =>
         image.Values is { } program
         && program.Modules[program.ModulesByName.GetValueOrDefault(name)] is { Source: { } source } code
         && source.Contains(Package, StringComparison.Ordinal)
-            ? Read(SourceModule.Read(code.Name, new SourceText(source, code.File))).Select(one => one.Handler)
-            : [];
+            ? SourceModule.Read(code.Name, new SourceText(source, code.File))
+            : null;
+
+    public Handler[] ReadAll() => [.. Read().Select(one => one.Handler)];
 
     public static Handler[] Of(SourceModule module) =>
-        module.Errors.Source.Text.Contains(Package, StringComparison.Ordinal)
-            ? [.. Read(module).Select(one => one.Handler)]
-            : [];
+        module.Errors.Source.Text.Contains(Package, StringComparison.Ordinal) ? new HandlerReader(module).ReadAll() : [];
 
     /// <summary>Reports the subscriptions that cannot work, and those to types that the host does not have.</summary>
     /// <param name="maySubscribe">Whether the module is the main one, or one that a test deploys.</param>
@@ -40,6 +49,13 @@ internal sealed class HandlerReader(SourceModule module)
     {
         if (!module.Errors.Source.Text.Contains(Package, StringComparison.Ordinal))
             return;
+        foreach (SettingSite site in maySubscribe ? [] : module.SettingSites)
+            module.Errors.Add(
+                SourceErrorKind.TypeError,
+                site.Call.Span,
+                "only the main module can have settings",
+                "move it, and pass its value to the functions of this module"
+            );
         string[]? declared = null;
         var published = new Lazy<string[]>(() =>
             [.. new HandlerReader(module).PublishedTypes().Distinct().Take(Handler.Max)]
@@ -147,17 +163,12 @@ internal sealed class HandlerReader(SourceModule module)
             .Select(found => _origins.StringOf(found.Call.Arguments[0].Value))
             .OfType<string>();
 
-    private bool IsOn(Expression function, Scope scope) =>
-        _origins.Of(function, scope) is { } origin
-            ? origin == $"{Package}.on"
-            : function is Expression.Name { Id: "on" }
-                && module.StarSources.Contains(Package)
-                && !module.Names.Binding.Contains("on");
+    private bool IsOn(Expression function, Scope scope) => _origins.IsOfPackage(function, scope, "on");
 
     private Handler? Read(Expression.Call call, string function)
     {
         if (ScheduleReader.IsSchedule(call))
-            return new ScheduleReader(module, _origins).Read(call, function);
+            return ReadSchedule(call, function);
         if (
             call.Arguments is not [{ Kind: ArgumentKind.Positional } first, .. var options]
             || _origins.StringOf(first.Value) is not { } pattern
@@ -181,6 +192,15 @@ internal sealed class HandlerReader(SourceModule module)
             return Reject(call, "serial=True needs per=\"subject\": otherwise each event has an instance of its own");
         HandlerKind shared = isSerial ? HandlerKind.Serial : HandlerKind.Subject;
         return new Handler(pattern, function, isPerSubject ? shared : HandlerKind.Own);
+    }
+
+    private Handler? ReadSchedule(Expression.Call call, string function)
+    {
+        var reader = new ScheduleReader(module, _origins, settings);
+        Handler? handler = reader.Read(call, function);
+        if (reader.Problem is { } problem)
+            InvalidSchedule ??= (problem, [.. reader.UsedSettings]);
+        return handler;
     }
 
     private Handler? Reject(Expression place, string message)

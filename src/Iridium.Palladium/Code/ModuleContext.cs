@@ -49,6 +49,9 @@ internal sealed record ModuleContext(
     /// </summary>
     public IReadOnlySet<object> Placeholders { get; init; } = new HashSet<object>();
 
+    /// <summary>The module's settings. Code that is compiled at run time can have none.</summary>
+    public SettingSite[] Settings { get; init; } = [];
+
     /// <summary>Whether a name in a package is a submodule, which runs when it is imported from the package.</summary>
     public Func<string, string, bool> IsSubmodule { get; init; } = (_, _) => false;
 

@@ -51,6 +51,22 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
         };
     }
 
+    /// <summary>Whether an expression is a member of <c>iridium</c>, under any name.</summary>
+    /// <remarks>An assignment such as <c>self.on = …</c> does not cast doubt on <c>iridium.on</c>.</remarks>
+    public bool IsOfPackage(Expression expression, Scope scope, string member)
+    {
+        const string Package = LibrarySources.NativePackage;
+        if (expression is Expression.Attribute attribute && attribute.Id == member)
+            return Of(attribute.Value, scope) == Package;
+        if (Of(expression, scope) is { } origin)
+            return origin == $"{Package}.{member}";
+        return expression is Expression.Name name
+            && name.Id == member
+            && scope.Find(member) is null
+            && module.StarSources.Contains(Package)
+            && !module.Names.Binding.Contains(member);
+    }
+
     /// <summary>The origin of the class whose body a scope is.</summary>
     public string? OfClass(Scope? body, int steps = 0) =>
         body is { Kind: ScopeKind.Class, Parent: { } around, Name.Length: < MaxOriginLength }

@@ -331,6 +331,7 @@ internal sealed class ProgramCompiler(Func<string, PythonModule?> find, ProgramF
             {
                 AccumulatesGlobals = true,
                 UnusedImports = _unused,
+                Settings = module.SettingSites,
                 Placeholders = _findings.GetValueOrDefault(module)?.Placeholders ?? [],
                 IsSubmodule = IsSubmodule,
                 IsInternal = name => LibrarySources.IsInternal(name, _modules.GetValueOrDefault),

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using System.Text.Json;
 using Iridium.Actors;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Library.Modules.Programs;
@@ -6,12 +8,18 @@ using Iridium.Palladium.Syntax;
 namespace Iridium.Palladium.Code;
 
 /// <summary>Reads <c>@on(cron=…)</c> and <c>@on(every=…)</c>, which start before any code has run.</summary>
-internal sealed class ScheduleReader(SourceModule module, Origins origins)
+internal sealed class ScheduleReader(SourceModule module, Origins origins, ImmutableArray<Setting> settings)
 {
     private const double MaxSeconds = Timetable.MaxInterval / 1e6;
 
-    /// <summary>Bounds the evaluation of an interval, whose names can refer to each other.</summary>
-    private int _stepsLeft = 32;
+    /// <summary>Bounds the evaluation of the arguments, whose names can refer to each other.</summary>
+    private int _stepsLeft = 64;
+
+    /// <summary>The names of the settings that the schedule has read.</summary>
+    public HashSet<string> UsedSettings { get; } = [];
+
+    /// <summary>The error that it has reported, if any.</summary>
+    public string? Problem { get; private set; }
 
     public static bool IsSchedule(Expression.Call call) => call.Arguments.Any(one => one.Name is "cron" or "every");
 
@@ -22,7 +30,7 @@ internal sealed class ScheduleReader(SourceModule module, Origins origins)
         (Overlap overlap, HandlerKind kind) = (Overlap.Skip, HandlerKind.Own);
         foreach (Argument option in call.Arguments)
         {
-            switch (option.Name, origins.StringOf(option.Value))
+            switch (option.Name, option.Name == "every" ? null : TextOf(option.Value))
             {
                 case ("cron", { } text):
                     cron = string.Join(' ', text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
@@ -61,8 +69,10 @@ internal sealed class ScheduleReader(SourceModule module, Origins origins)
         option switch
         {
             null => "@on takes either a type of events or a schedule; use a second @on for both",
-            "cron" or "tz" => $"{option}= must be a literal string, or a name that has only that value",
-            "every" => "every= must be a positive constant of up to 300 years, such as 3600 or timedelta(hours=1)",
+            "cron" or "tz" => $"{option}= must be a literal string, a setting, a name that has only such a value, "
+                + "or an f-string of those",
+            "every" => "every= must be a positive constant of up to 300 years, such as 3600 or timedelta(hours=1), "
+                + "in which a number can be a setting",
             _ => "the options of a schedule are per=\"subject\", and overlap=\"skip\", \"queue\" or \"allow\"",
         };
 
@@ -78,13 +88,54 @@ internal sealed class ScheduleReader(SourceModule module, Origins origins)
             _ => null,
         };
 
+    /// <summary>Returns the value of a setting's name; null for any other expression.</summary>
+    private JsonElement? SettingOf(Expression expression, params ReadOnlySpan<string> types)
+    {
+        if (expression is not Expression.Name name || settings.FirstOrDefault(one => one.Name == name.Id) is not { } found)
+            return null;
+        UsedSettings.Add(found.Name);
+        return !found.IsList && types.Contains(found.Type) ? JsonElement.Parse(found.Value) : null;
+    }
+
+    /// <summary>Evaluates a string, such as <c>f"0 {HOUR} * * *"</c>.</summary>
+    /// <param name="isField">Whether it is a field of an f-string, which can also be an <c>int</c>.</param>
+    private string? TextOf(Expression expression, bool isField = false)
+    {
+        if (_stepsLeft-- <= 0)
+            return null;
+        if (SettingOf(expression, "str", isField ? "int" : "str") is { } value)
+            return value.ToString();
+        return origins.ValueOf(expression) switch
+        {
+            Expression.Constant { Value: string text } => text,
+            Expression.Constant { Value: long number } when isField => FormattableString.Invariant($"{number}"),
+            Expression.Format format => Join([.. format.Parts.Select(TextOf)]),
+            Expression.Name other when !ReferenceEquals(other, expression) => TextOf(other, isField),
+            _ => null,
+        };
+    }
+
+    private static string? Join(string?[] parts) =>
+        parts.All(part => part?.Length <= Setting.MaxValueLength) ? string.Concat(parts) : null;
+
+    private string? TextOf(FormatPart part) =>
+        part switch
+        {
+            FormatPart.Text text => text.Value,
+            FormatPart.Field(var value, '\0', null, _) => TextOf(value, isField: true),
+            _ => null,
+        };
+
     /// <summary>Evaluates a number, a product or a <c>timedelta</c>, which counts in seconds.</summary>
     private double? NumberOf(Expression expression)
     {
-        _stepsLeft--;
+        if (_stepsLeft-- <= 0)
+            return null;
+        if (SettingOf(expression, "int", "float") is { } value)
+            return value.GetDouble();
         return origins.ValueOf(expression) switch
         {
-            _ when _stepsLeft < 0 => null,
+            Expression.Name other when !ReferenceEquals(other, expression) => NumberOf(other),
             Expression.Constant { Value: long number } => number,
             Expression.Constant { Value: double number } => number,
             Expression.Binary { Operator: "*" } product => NumberOf(product.Left) * NumberOf(product.Right),
@@ -96,6 +147,7 @@ internal sealed class ScheduleReader(SourceModule module, Origins origins)
 
     private Handler? Reject(Expression place, string message)
     {
+        Problem = message;
         module.Errors.Add(SourceErrorKind.TypeError, place.Span, message);
         return null;
     }

@@ -47,6 +47,11 @@ internal sealed class SourceModule(string name, Module tree, NameTable names, Er
     public string[] StarSources =>
         field ??= [.. Names.FromImports.Where(import => import.Names.IsEmpty).Select(Resolve).OfType<string>()];
 
+    /// <summary>The calls of <c>setting</c>, in source order. Reading them reports their errors.</summary>
+    public SettingSite[] SettingSites => field ??= SettingReader.Read(this);
+
+    public ImmutableArray<Setting> Settings => [.. SettingSites.Select(site => site.Setting)];
+
     public static SourceModule Read(
         string name,
         SourceText source,

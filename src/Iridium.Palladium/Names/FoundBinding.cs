@@ -1,3 +1,4 @@
+using Iridium.Palladium.Errors;
 using Iridium.Palladium.Syntax;
 
 namespace Iridium.Palladium.Names;
@@ -9,4 +10,4 @@ namespace Iridium.Palladium.Names;
 /// The assigned <see cref="Expression"/>, a <see cref="Parameter"/>, a <see cref="Statement.Class"/>, a
 /// <see cref="Statement.Function"/>, or the qualified name of an import. Otherwise null.
 /// </param>
-internal sealed record FoundBinding(string Name, Scope Scope, object? Source);
+internal sealed record FoundBinding(string Name, Scope Scope, object? Source, Span Span);

@@ -198,7 +198,7 @@ internal sealed partial class NameCollector
 
     private void Bind(string name, Span span, NameUse use = NameUse.Bound, object? source = null)
     {
-        table.Bindings.Add(new FoundBinding(name, _scope, source));
+        table.Bindings.Add(new FoundBinding(name, _scope, source, span));
         CheckAssignable(name, span);
         if (_scope.Kind == ScopeKind.Module)
             _topLevel.Binds.Add(name);
@@ -230,7 +230,7 @@ internal sealed partial class NameCollector
                 if (target is Expression.Attribute attribute)
                 {
                     table.OptionalMembers.Add(attribute.Id);
-                    table.Bindings.Add(new FoundBinding("." + attribute.Id, _scope, source));
+                    table.Bindings.Add(new FoundBinding("." + attribute.Id, _scope, source, target.Span));
                     if (attribute.Value is Expression.Name { Id: "self" } && use == NameUse.Bound)
                         _scope.Parent?.NoteAttributeOfSelf(attribute.Id);
                     CheckAssignable(attribute.Id, target.Span);
@@ -315,7 +315,7 @@ internal sealed partial class NameCollector
         if (_inIterable)
             errors.Add(named.Span, ErrorMessages.WalrusInIterable);
         string name = named.Target.Id;
-        table.Bindings.Add(new FoundBinding(name, _scope, named.Value));
+        table.Bindings.Add(new FoundBinding(name, _scope, named.Value, named.Span));
         CheckAssignable(name, named.Span);
         if (_scope.TypeContext is { } place)
             errors.Add(named.Span, ErrorMessages.NotWithinTypes("named", place));

@@ -401,7 +401,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
             _scope.Use(name, NameUse.Parameter);
             if (parameter.Kind is ParameterKind.Star or ParameterKind.DoubleStar)
                 _scope.Use(name, parameter.Kind == ParameterKind.Star ? NameUse.Star : NameUse.DoubleStar);
-            table.Bindings.Add(new FoundBinding(parameter.Name, _scope, parameter));
+            table.Bindings.Add(new FoundBinding(parameter.Name, _scope, parameter, parameter.Span));
             if (parameter.Kind is ParameterKind.PositionalOnly or ParameterKind.Positional or ParameterKind.Star)
                 _scope.FirstParameter ??= parameter.Name;
         }

@@ -8,8 +8,8 @@ namespace Iridium.Palladium.Upgrades;
 /// </summary>
 internal interface IUpgradeHost
 {
-    /// <summary>Replies to a request for the clock, a random number, or an argument.</summary>
-    HostReply Read(HostRequest request);
+    /// <summary>Replies to a request for the clock, a random number, an argument, or a setting.</summary>
+    HostReply Read(HostRequest request, UpgradeStep step);
 
     /// <summary>
     /// Replies to a request of the module <c>iridium</c> that an upgrade allows, such as <c>me</c>, <c>info</c>,

@@ -8,7 +8,7 @@ namespace Iridium.Palladium.Upgrades;
 /// </summary>
 internal sealed class StandaloneUpgradeHost(Func<HostRequest, HostReply> read) : IUpgradeHost
 {
-    public HostReply Read(HostRequest request) => read(request);
+    public HostReply Read(HostRequest request, UpgradeStep step) => read(request);
 
     public HostResultData ResultOf(HostCallRequest request, UpgradeStep step) =>
         HostResultData.HostError("this function needs a node that runs programs, and this one runs alone");

@@ -210,7 +210,7 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
             HostReply reply =
                 isRandom && step == UpgradeStep.OldTopLevel && _random.TryDequeue(out HostReply? same)
                     ? same
-                    : request.Host.Read(pending);
+                    : request.Host.Read(pending, step);
             if (isRandom && step == UpgradeStep.TopLevel)
                 _random.Enqueue(reply);
             if (reply is HostReply.Milliseconds time)

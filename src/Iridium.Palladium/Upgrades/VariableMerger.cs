@@ -98,7 +98,8 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
         if (fresh.Ref is not (FunctionObject or ClassObject))
             ChangedConstants.Add(slot);
         report.Changed.Add(before == after || before.Length == 0 ? name : $"{name} {before} -> {after}");
-        if (Link.New.Has(slot, SlotUse.Mutated) || Link.Old.Has(old, SlotUse.Mutated))
+        bool isMutated = Link.New.Has(slot, SlotUse.Mutated) || Link.Old.Has(old, SlotUse.Mutated);
+        if (isMutated && !Link.New.Has(slot, SlotUse.Setting))
             report.Warnings.Add(
                 $"the constant `{name}` changed, but a function assigns its items; instances where that has "
                     + $"happened keep their own"
@@ -201,7 +202,8 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
                 report.Added.Add($"{report.NameOf(slot)} = {heaps.Preview(fresh)}");
             NoteNewValue(slot);
         }
-        else if (fresh.IsBound && !returns && IsConstant(slot, old, live))
+        // A setting has the chosen value even if the name used to be state, or a function has changed its list.
+        else if (fresh.IsBound && (Link.New.Has(slot, SlotUse.Setting) || !returns && IsConstant(slot, old, live)))
         {
             _constants.Add((slot, old));
             NoteNewValue(slot);
@@ -228,7 +230,7 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
         bool isDeclared =
             name.Any(char.IsUpper) && !name.Any(char.IsLower)
             || Link.New.Has(slot, SlotUse.Final)
-            || Link.Old.Has(old, SlotUse.Final);
+            || Link.Old.Has(old, SlotUse.Final | SlotUse.Setting);
         return !IsRebound(slot, old) && IsUnchanged(slot, old) && (isDeclared || heaps.Structure.IsImmutable(live));
     }
 
@@ -286,7 +288,7 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
     {
         Value before = old < 0 ? default : heaps.Baseline.Values.Globals[old],
             after = _initial[slot];
-        bool mayHaveChanged = !Link.HasSameCode && before.IsBound && after.IsBound;
+        bool mayHaveChanged = (!Link.HasSameCode || Link.New.HasSettings) && before.IsBound && after.IsBound;
         if (!mayHaveChanged || heaps.Baseline.IsVolatile(old))
             return;
         bool IsKept(HeapObject item) =>

@@ -22,6 +22,9 @@ internal sealed record ImageSummary(
     /// <summary>The module's handlers of events, in their stored form.</summary>
     public string Handlers { get; init; } = "";
 
+    /// <summary>The module's settings, in source order. <see cref="Handlers"/> has their values.</summary>
+    public ImmutableArray<Setting> Settings { get; init; } = [];
+
     /// <summary>The declared events that those handlers get.</summary>
     public ImmutableArray<(string Name, string Signature)> Events { get; init; } = [];
 
@@ -43,7 +46,7 @@ internal sealed record ImageSummary(
         string sourceHash = Convert.ToHexString(image.SourceHash(module).Span);
         if (module.Length == 0)
             sourceHash += Convert.ToHexString(image.SourceHash().Span);
-        string handlers = Handler.Format(HandlerReader.Of(image, module));
+        SourceModule? source = HandlerReader.Parse(image, module);
 
         return new ImageSummary(
             sourceHash,
@@ -52,7 +55,8 @@ internal sealed record ImageSummary(
             [.. ProgramUpgrades.MigrationsOf(image)]
         )
         {
-            Handlers = handlers,
+            Handlers = source is null ? "" : Handler.Format(HandlerReader.Of(source)),
+            Settings = source?.Settings ?? [],
             Events =
                 image.Values is { } program && module.Length == 0
                     ?

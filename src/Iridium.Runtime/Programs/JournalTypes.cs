@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
@@ -36,6 +37,8 @@ internal sealed partial class Template
 
     public Handler[] ParsedHandlers => field ??= [.. Handler.Parse(Handlers)];
 
+    public ImmutableArray<Setting> ParsedSettings => [.. Settings.Select(stored => stored.ToSetting())];
+
     public IEnumerable<(string Name, string Signature)> DeclaredEvents => Events.Zip(EventSignatures);
 
     public long HandlersHash => EventRoute.HashOf(ParsedHandlers);
@@ -67,6 +70,7 @@ internal sealed partial class Template
             Events = { image.Events.Select(declared => declared.Name) },
             EventSignatures = { image.Events.Select(declared => declared.Signature) },
             Migrations = { image.Migrations },
+            Settings = { image.Settings.Select(StoredSetting.Of) },
         };
 
     /// <summary>
@@ -104,23 +108,32 @@ internal sealed partial class Template
         };
         upgraded.Arguments.Clear();
         upgraded.Environment.Clear();
+        upgraded.Settings.Clear();
         return upgraded;
     }
 
     /// <summary>
-    /// Returns whether two templates have the same source and settings, whichever compiler made their images.
+    /// Returns whether two templates have the same source, options and settings, whichever compiler made their images.
     /// </summary>
     public bool IsEquivalentTo(Template other) =>
         (SourceHash, Kind, Restart, IsInputClosed, Grants, ExpireAfter)
             == (other.SourceHash, other.Kind, other.Restart, other.IsInputClosed, other.Grants, other.ExpireAfter)
         && Arguments.Equals(other.Arguments)
-        && Environment.Equals(other.Environment);
+        && Environment.Equals(other.Environment)
+        && Settings.Equals(other.Settings);
 
-    /// <summary>Answers a request for an argument or, by a negative index, for an environment variable.</summary>
+    public static bool IsForSetting(HostRequest request) => request.Index <= Setting.FirstIndex;
+
+    /// <summary>Answers a request for an argument or, by a negative index, an environment variable or a setting.</summary>
     public HostReply ReplyTo(HostRequest request, IReadOnlyList<string> arguments)
     {
         int index = request.Index;
-        string? text = index >= 0 ? arguments.ElementAtOrDefault(index) : Environment.ElementAtOrDefault(-1 - index);
+        string? text = index switch
+        {
+            >= 0 => arguments.ElementAtOrDefault(index),
+            > Setting.FirstIndex => Environment.ElementAtOrDefault(-1 - index),
+            _ => Settings.ElementAtOrDefault(Setting.FirstIndex - index) is { Chosen: not "" } setting ? setting.Chosen : null,
+        };
         return text is null ? new HostReply.End() : new HostReply.Text(text);
     }
 

@@ -46,7 +46,7 @@ internal sealed class UpgradeHost(
 
     private ProgramId Id => context.Id;
 
-    private Template Settings => context.Template.Module.Length > 0 ? context.Template : target;
+    private Template ArgumentSource => context.Template.Module.Length > 0 ? context.Template : target;
 
     private IEnumerable<ScheduledCall> PendingTimers =>
         schedule
@@ -54,12 +54,14 @@ internal sealed class UpgradeHost(
             .Concat(_timers.Values)
             .Where(timer => !_cancelled.Contains(timer.Number));
 
-    public HostReply Read(HostRequest request) =>
+    public HostReply Read(HostRequest request, UpgradeStep step) =>
         request.Kind switch
         {
             HostRequestKind.Clock => clock.ReplyTo(request),
             HostRequestKind.Random => new HostReply.Number(_random.Next(executor.LatestInput)),
-            _ => Settings.ReplyTo(request, _argv ??= Settings.Argv),
+            // With the new values, the old code would not reproduce `DELAY = DAYS * 86400`, which would pass for state.
+            _ when step == UpgradeStep.OldTopLevel && Template.IsForSetting(request) => context.Template.ReplyTo(request, []),
+            _ => ArgumentSource.ReplyTo(request, _argv ??= ArgumentSource.Argv),
         };
 
     public HostResultData ResultOf(HostCallRequest request, UpgradeStep step)

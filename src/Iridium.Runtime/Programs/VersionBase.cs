@@ -58,7 +58,8 @@ internal static class VersionBase
         return machine.FuelUsed < callFuel ? machine : null;
     }
 
-    /// <summary>Runs the top-level code until it ends, or waits for anything but the version's own settings.</summary>
+    /// <summary>Runs the top-level code until it ends, or waits for anything but the version's arguments.</summary>
+    /// <remarks>It stops before the first setting, so that deployments with different values share one image.</remarks>
     /// <returns>The machine, and the steps before one that has printed or failed, if any has.</returns>
     private static (PythonMachine, int?) Run(
         ProgramContext context,
@@ -76,7 +77,7 @@ internal static class VersionBase
             // The JIT would end its slices elsewhere in each run, and a repair needs the same bytes again.
             if (machine.CanRun && before < Math.Min(limits.CallFuel, MaxFuel))
                 Interpreter.Instance.Run(machine, SliceFuel, effects);
-            else if (machine.PendingRequest is { Kind: HostRequestKind.Argument } request)
+            else if (machine.PendingRequest is { Kind: HostRequestKind.Argument } request && !Template.IsForSetting(request))
                 machine.Reply(context.Template.ReplyTo(request, arguments));
             else
                 break;

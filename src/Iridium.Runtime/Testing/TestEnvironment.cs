@@ -2,6 +2,7 @@ using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Runtime.Programs;
 using Iridium.Runtime.Protocol;
+using Iridium.Vm.Values;
 
 namespace Iridium.Runtime.Testing;
 
@@ -77,6 +78,8 @@ internal sealed class TestEnvironment : VirtualEnvironment
             ),
             "iridium.testing.deliver" when test.ReadHostCall(int.MaxValue) is HostCallRequest.Publish sent =>
                 _cluster.Wait(done => done(_cluster.Publish(EventOf(sent)))),
+            "iridium.testing.settings" when test.ReadHostCall(int.MaxValue) is HostCallRequest.Publish chosen =>
+                _cluster.SetSettings(chosen.Type, TextsOf(chosen.Data)),
             "iridium.testing.fake_call" => _cluster.Fakes!.Arguments,
             "iridium.testing.dismiss" => DismissFailures(),
             "iridium.testing.failures" => TakeFailures(),
@@ -121,6 +124,11 @@ internal sealed class TestEnvironment : VirtualEnvironment
 
     private StoredEvent EventOf(HostCallRequest.Publish sent) =>
         WebhookEvent.Of(sent.Type, $"{Guid.NewGuid():N}", DataReader.ToHostValue(sent.Data), _cluster.Now);
+
+    private static Dictionary<string, string> TextsOf(byte[] data) =>
+        DictObject
+            .NamedIn(DataReader.ToHostValue(data).Ref as DictObject)
+            .ToDictionary(entry => entry.Name, entry => entry.Value.String ?? "");
 
     private static string TextOf(PythonCalls test) =>
         (test.ReadHostCall(int.MaxValue) as HostCallRequest.Find)?.Program ?? "";

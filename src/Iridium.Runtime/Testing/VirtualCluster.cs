@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Iridium.Palladium;
@@ -66,6 +67,7 @@ internal class VirtualCluster(
     private readonly VirtualHealth _health = new();
     private readonly List<VirtualSchedule> _schedules = [];
     private readonly Dictionary<string, VirtualState> _states = [];
+    private readonly Dictionary<string, ImmutableArray<Setting>> _settings = [];
 
     /// <summary>The deployment of each started program, which is that of the program that has started it.</summary>
     private readonly Dictionary<string, string> _origins = [];
@@ -147,6 +149,36 @@ internal class VirtualCluster(
         foreach (VirtualSchedule schedule in _schedules.Where(one => one.Deployment == deployment))
             schedule.Follow(state);
         RunAt(Now);
+        return HostResultData.None;
+    }
+
+    /// <summary>Chooses the settings of a deployment that has no instance yet, and starts its schedules anew.</summary>
+    /// <param name="values">JSON by name.</param>
+    public HostResultData SetSettings(string deployment, Dictionary<string, string> values)
+    {
+        if (!IsDeployed(deployment) || HandlerReader.Parse(image, deployment) is not { } source)
+            return HostResultData.Error("ValueError", $"the test has imported no module {deployment} with settings");
+        if (_programs.Keys.Any(name => DeploymentOf(name) == deployment && IsRunning(name)))
+            return HostResultData.Error("ValueError", $"choose the settings before {deployment} has an instance");
+        ImmutableArray<Setting> settings;
+        try
+        {
+            settings = SettingValues.Merge(source.Settings, _settings.GetValueOrDefault(deployment, []), values);
+        }
+        catch (ArgumentException invalid)
+        {
+            return HostResultData.Error("ValueError", invalid.Message);
+        }
+        var reader = new HandlerReader(source, settings);
+        Handler[] handlers = reader.ReadAll();
+        if (reader.InvalidSchedule is var (problem, _))
+            return HostResultData.Error("ValueError", problem);
+        _settings[deployment] = settings;
+        Deployments[Array.FindIndex(Deployments, one => one.Name == deployment)].Handlers = handlers;
+        foreach (VirtualSchedule former in _schedules.Where(one => one.Deployment == deployment))
+            former.Follow(VirtualState.Disabled);
+        _schedules.RemoveAll(one => one.Deployment == deployment);
+        StartSchedules(deployment, handlers);
         return HostResultData.None;
     }
 
@@ -255,9 +287,16 @@ internal class VirtualCluster(
     public void StartSchedules()
     {
         foreach ((string deployment, Handler[] handlers) in Deployments)
+            StartSchedules(deployment, handlers);
+    }
+
+    private void StartSchedules(string deployment, Handler[] handlers)
+    {
         foreach (var schedules in handlers.Where(one => one.Times is not null).GroupBy(one => one.Function))
+        {
             _schedules.Add(new VirtualSchedule(this, deployment, [.. schedules]));
-        _schedules.ForEach(schedule => schedule.Follow(VirtualState.Active));
+            _schedules[^1].Follow(_states.GetValueOrDefault(deployment));
+        }
     }
 
     /// <summary>Returns whether the handler of an event has yet to start, or to end.</summary>
@@ -409,6 +448,7 @@ internal class VirtualCluster(
                 : Handler.Format(Deployments.First(one => one.Name == module).Handlers),
             Version = 1,
             OldestLevel = Compatibility.Level,
+            Settings = { _settings.GetValueOrDefault(module, []).Select(StoredSetting.Of) },
         };
         var recorded = new RecordedLimits
         {

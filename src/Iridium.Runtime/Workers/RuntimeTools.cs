@@ -40,6 +40,7 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
         {
             Compile compile => Compile(compile, copies.Cancellation),
             Examine examine => new Examined(ImageSummary.Of(images.Verify(examine.Image))),
+            ReadHandlers read => ReadHandlers(read),
             FindUndefinedNames find => FindUndefinedNames(find),
             CompareMeanings compare => CompareMeanings(compare),
             ReadInterface read => new InterfaceRead(WriterOf(read.Image).Describe()),
@@ -103,6 +104,15 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
             [.. PythonInterface.SourcesOf(image)],
             includesFiles ? [.. image.Files.Bundles.Select(bundle => bundle.Bytes)] : []
         );
+
+    private HandlersRead ReadHandlers(ReadHandlers request)
+    {
+        if (HandlerReader.Parse(images.Verify(request.Image), "") is not { } source)
+            return new HandlersRead("", null, []);
+        var reader = new HandlerReader(source, request.Settings);
+        string handlers = Handler.Format(reader.ReadAll());
+        return new HandlersRead(handlers, reader.InvalidSchedule?.Problem, reader.InvalidSchedule?.Settings ?? []);
+    }
 
     private NamesFound FindUndefinedNames(FindUndefinedNames request)
     {

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Iridium.Palladium;
+using Iridium.Palladium.Code;
 using Iridium.Palladium.Errors;
 using Iridium.Runtime.Programs;
 using Iridium.Runtime.Protocol;
@@ -118,6 +119,14 @@ internal sealed record Compiled(byte[]? Image, ImmutableArray<SourceError> Error
 internal sealed record Examine(Blob Image) : WorkerRequest;
 
 internal sealed record Examined(ImageSummary Summary) : WorkerResponse;
+
+/// <summary>Reads a version's handlers with chosen settings. The answer is <see cref="HandlersRead"/>.</summary>
+internal sealed record ReadHandlers(Blob Image, ImmutableArray<Setting> Settings) : WorkerRequest;
+
+/// <param name="Handlers">In their stored form.</param>
+/// <param name="Problem">Why a schedule is invalid; null if none is.</param>
+/// <param name="Settings">The names of the settings that this schedule reads.</param>
+internal sealed record HandlersRead(string Handlers, string? Problem, ImmutableArray<string> Settings) : WorkerResponse;
 
 /// <summary>Finds the names that a version certainly does not define. The answer is <see cref="NamesFound"/>.</summary>
 /// <param name="Previous">The version before it, whose variables instances keep.</param>

@@ -306,6 +306,43 @@ public sealed class VirtualTimeTests
         );
 
     [Fact]
+    public void A_test_chooses_the_settings_of_a_deployment() =>
+        AssertPass(
+            3,
+            """
+            import other, pytest
+            from decimal import Decimal
+            from iridium import instance, testing
+            def test_defaults():
+                assert instance("other").fee() == other.fee() == Decimal("2.50")
+            def test_chosen():
+                seen = []
+                other.page = seen.append
+                testing.set_settings("other", FEE=Decimal("4.00"))
+                testing.set_settings("other", HOURS=3)
+                assert instance("other").fee() == other.fee() == Decimal("4.00")
+                testing.advance(7 * 3600)
+                assert seen == [3, 3]
+            def test_mistakes():
+                with pytest.raises(ValueError, match="no setting 'HOUR'"): testing.set_settings("other", HOUR=1)
+                with pytest.raises(ValueError, match="whole number"): testing.set_settings("other", HOURS="1")
+                with pytest.raises(ValueError, match="positive"): testing.set_settings("other", HOURS=0)
+                instance("other").fee()
+                with pytest.raises(ValueError, match="has an instance"): testing.set_settings("other", HOURS=2)
+            """,
+            other: """
+            from decimal import Decimal
+            from iridium import on, setting
+            FEE = setting(Decimal("2.50"))
+            HOURS = setting(1)
+            def page(text): pass
+            def fee(): return FEE
+            @on(every=HOURS * 3600)
+            def digest(event): page(HOURS)
+            """
+        );
+
+    [Fact]
     public void A_test_changes_the_state_of_a_deployment() =>
         AssertPass(
             6,

@@ -135,7 +135,7 @@ public sealed class FrameFuzzTests
 
     private sealed class IdleHost : IUpgradeHost
     {
-        public HostReply Read(HostRequest request) => ScriptRunner.ReplyTo(request, 1);
+        public HostReply Read(HostRequest request, UpgradeStep step) => ScriptRunner.ReplyTo(request, 1);
 
         public HostResultData ResultOf(HostCallRequest request, UpgradeStep step) => HostResultData.None;
 

@@ -557,7 +557,9 @@ ALWAYS_RAISE = {
     "GenericAlias.__instancecheck__", "GenericAlias.__subclasscheck__", "memoryview.__delitem__",
     # Outside `iridium test`, where it only calls Python code.
     "iridium.testing.advance", "iridium.testing.click", "iridium.testing.deliver", "iridium.testing.failures",
-    "iridium.testing.report_nearly_full", "iridium.testing.set_state",
+    "iridium.testing.report_nearly_full", "iridium.testing.set_settings", "iridium.testing.set_state",
+    # The compiler replaces the calls that work.
+    "iridium.setting",
     # They only call Python code, which a program without webhooks lacks.
     "WebhookRequest.headers", "WebhookRequest.query", "WebhookRequest.json", "WebhookRequest.form",
 }

@@ -79,7 +79,7 @@ internal sealed class UpgradedProgram : IUpgradeHost
 
     public string Reject(string source) => Assert.IsType<UpgradeResult.Rejected>(Try(source, prune: false)).Reason;
 
-    public HostReply Read(HostRequest request) =>
+    public HostReply Read(HostRequest request, UpgradeStep step) =>
         request.Kind switch
         {
             HostRequestKind.Clock => new HostReply.Milliseconds(1.7e12),

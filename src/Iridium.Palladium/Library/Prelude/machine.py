@@ -213,6 +213,19 @@ def in_loop(name, *arguments):
     return getattr(_iridium_steps, name)(*arguments)
 
 
+def read_setting(index, default, type_name):
+    """What a call of iridium.setting is compiled to. The default and the host's value are JSON."""
+    import _json, _sys
+    value = _json.loads(_sys.argument(index) or default)
+    if type_name == "Decimal":
+        from decimal import Decimal as convert
+    elif type_name == "float":
+        convert = float
+    else:
+        return value
+    return [convert(item) for item in value] if isinstance(value, list) else convert(value)
+
+
 def in_webhooks(name, *arguments):
     try:
         import _webhooks

@@ -94,6 +94,19 @@ def set_state(deployment, state):
     ask("iridium.testing." + state, deployment)
 
 
+def set_settings(deployment, values):
+    """iridium.testing.set_settings."""
+    from _host import ask, imported
+    from _json import dumps
+    if None in values.values():
+        raise ValueError("a setting cannot be None; leave it out to use its default")
+    texts = {name: dumps(value, default=str) for name, value in values.items()}
+    ask("iridium.testing.settings", deployment, texts, None)
+    # The test's own copy of the module has run already.
+    for name, value in values.items():
+        setattr(imported(deployment), name, value)
+
+
 def report_nearly_full():
     """iridium.testing.report_nearly_full."""
     from _host import ask

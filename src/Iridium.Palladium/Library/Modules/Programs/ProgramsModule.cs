@@ -115,7 +115,15 @@ internal static class ProgramsModule
             in order. With `serial=True` too, each waits until the previous one has succeeded or was dismissed.
 
             With `cron` or `every` in place of a type, the deployment has a schedule, which starts at the deploy. Each
-            occurrence is one event for this function. The options are those of `schedule`, and must be constants.
+            occurrence is one event for this function. The options are those of `schedule`, and must be constants or
+            settings.
+            """
+
+        def setting(default: _Data, description: str = "") -> _Data:
+            """Declares a value that is chosen for each deployment: `DAYS: int = setting(7, "Days until the reminder")`.
+
+            Assign it to a top-level variable of the main module. Its type is `str`, `int`, `float`, `bool`, `Decimal`,
+            a `Literal`, or a list of one of those; without a hint, that of the default. The arguments are literals.
             """
 
         def publish(type: str, data: Any = None, subject: str | None = None) -> str:
@@ -284,6 +292,16 @@ internal static class ProgramsModule
                     "on",
                     "type=None, /, *, per=None, serial=False, cron=None, tz='UTC', every=None, overlap='skip'",
                     (ref call) => Module!.Members.Members["_handler"]
+                },
+                // The compiler replaces each call that it can read.
+                {
+                    "setting",
+                    "default, description=''",
+                    (ref call) =>
+                        call.Raise(
+                            ErrorKind.RuntimeError,
+                            "setting() works only as the value of a top-level variable in a program's main module"
+                        )
                 },
                 { "_handler", "function, /", (ref call) => call[0] },
                 {

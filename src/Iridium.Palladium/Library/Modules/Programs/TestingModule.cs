@@ -44,6 +44,13 @@ internal static class TestingModule
             instances without running their code. It raises `ValueError` for an unknown deployment or state.
             """
 
+        def set_settings(deployment: str, /, **values: Any) -> None:
+            """Chooses settings for the deployment of a module that the test has imported: `set_settings("app", DAYS=3)`.
+
+            Call it before the deployment has an instance. Its schedules start again. It raises `ValueError` for a name
+            or a value that a node would reject.
+            """
+
         def report_nearly_full() -> None:
             """Publishes `iridium.tenant.nearly_full`, as for a tenant that stores 800 MB of 1,000 MB."""
 
@@ -59,6 +66,7 @@ internal static class TestingModule
                 { "advance", "seconds, /", Advance },
                 { "failures", "*, dismiss=False", Failures },
                 { "set_state", "deployment, state, /", SetState },
+                { "set_settings", "deployment, /, **values", SetSettings },
                 { "report_nearly_full", "", ReportNearlyFull },
                 { "click", "url, /, **arguments", Click },
                 {
@@ -94,6 +102,9 @@ internal static class TestingModule
 
     private static Value SetState(ref NativeCall call) =>
         CallDriver(ref call, "set_state", call.String(0), call.String(1));
+
+    private static Value SetSettings(ref NativeCall call) =>
+        CallDriver(ref call, "set_settings", call.String(0), call[1]);
 
     private static Value ReportNearlyFull(ref NativeCall call) => CallDriver(ref call, "report_nearly_full");
 
