@@ -72,6 +72,8 @@ items:
     href: ../write-scripts/live-queries.md
   - name: Use files and packages
     href: ../write-scripts/files.md
+  - name: Let users change a value
+    href: ../write-scripts/settings.md
   - name: Change running code
     href: ../write-scripts/changing-running-code.md
   - name: Try a change on last week's events

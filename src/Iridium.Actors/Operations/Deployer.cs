@@ -220,7 +220,7 @@ internal sealed class Deployer(
             _ => null,
         };
 
-    /// <summary>Names the settings that get other values. The audit log must not have those, which can be personal.</summary>
+    /// <summary>Names the changed settings for the audit log, without their values, which can be personal.</summary>
     private static string DescribeSettings(Candidate candidate)
     {
         string[] changed =

@@ -233,7 +233,8 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         CancellationToken cancellationToken = default
     )
     {
-        (Deployer deployer, Candidate candidate) = await PrepareSettingsAsync(values, options, cancellationToken).ConfigureAwait(false);
+        (Deployer deployer, Candidate candidate) = await PrepareSettingsAsync(values, options, cancellationToken)
+            .ConfigureAwait(false);
         return await deployer.DeployAsync(candidate).ConfigureAwait(false);
     }
 
@@ -244,7 +245,8 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         CancellationToken cancellationToken = default
     )
     {
-        (Deployer deployer, Candidate candidate) = await PrepareSettingsAsync(values, options, cancellationToken).ConfigureAwait(false);
+        (Deployer deployer, Candidate candidate) = await PrepareSettingsAsync(values, options, cancellationToken)
+            .ConfigureAwait(false);
         return await deployer.PlanAsync(candidate).ConfigureAwait(false);
     }
 

@@ -54,7 +54,7 @@ internal sealed class SettingChooser(
             when (invalid is ArgumentException or JsonException or NotSupportedException or InvalidOperationException)
         {
             throw new ArgumentException(
-                $"The setting '{Excerpt.Of(given.Key)}' must be a string, a finite number, a Boolean or a list of them.",
+                $"The setting '{Excerpt.Of(given.Key)}' must be a string, a finite number, a Boolean or a list.",
                 invalid
             );
         }

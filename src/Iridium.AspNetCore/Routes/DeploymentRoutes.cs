@@ -100,7 +100,13 @@ internal static class DeploymentRoutes
 
     /// <summary>Warnings and settings quote the source, which a role such as call or operate may not see.</summary>
     private static Deployment ForCaller(ApiRequest request, Deployment deployment) =>
-        request.Caller.HasAny(IridiumRoles.Read | IridiumRoles.Deploy) ? deployment : deployment with { Warnings = [], Settings = [] };
+        request.Caller.HasAny(IridiumRoles.Read | IridiumRoles.Deploy)
+            ? deployment
+            : deployment with
+            {
+                Warnings = [],
+                Settings = [],
+            };
 
     private static async Task<DeploymentDetails> DescribeAsync(ApiRequest request)
     {

@@ -27,7 +27,10 @@ internal static class SettingRoutes
                     (request, values) =>
                         SetAsync(
                             request,
-                            new RolloutRequest { Settings = values.ToDictionary(one => one.Key, one => (object?)one.Value) }
+                            new RolloutRequest
+                            {
+                                Settings = values.ToDictionary(one => one.Key, one => (object?)one.Value),
+                            }
                         )
                 ),
             Post("deploySettings", Settings, IridiumRoles.Deploy)
@@ -53,7 +56,14 @@ internal static class SettingRoutes
         DeploymentHandle deployment = RolloutRoutes.HandleOf(request);
         await RolloutRoutes.RespondAsync(request, async (progress, cancellation) =>
             PlanResult.Of(
-                await deployment.PlanSettingsAsync(body.Settings ?? [], options with { Progress = progress }, cancellation)
+                await deployment.PlanSettingsAsync(
+                    body.Settings ?? [],
+                    options with
+                    {
+                        Progress = progress,
+                    },
+                    cancellation
+                )
             )
         );
     }

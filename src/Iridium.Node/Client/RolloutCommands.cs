@@ -182,8 +182,15 @@ internal sealed class RolloutCommands
     private ClientCommand DefineSettings()
     {
         var deployment = new TextArgument("deployment", "The deployment's name");
-        var values = new ListArgument("values", "New values, such as DAYS=3 or TAGS=vip,new; without any, it lists the settings");
-        var reset = new ValueOption<string[]>("--reset", "name", "Let a setting follow its default again; repeat it for each");
+        var values = new ListArgument(
+            "values",
+            "New values, such as DAYS=3 or TAGS=vip,new; without any, it lists the settings"
+        );
+        var reset = new ValueOption<string[]>(
+            "--reset",
+            "name",
+            "Let a setting follow its default again; repeat it for each"
+        );
         return new ClientCommand(
             "settings",
             "List a deployment's settings, or deploy its code with other values",
@@ -205,7 +212,11 @@ internal sealed class RolloutCommands
         );
     }
 
-    private static Task PrintSettingsAsync(ClientSession session, string name, Received<DeploymentSetting[]> settings) =>
+    private static Task PrintSettingsAsync(
+        ClientSession session,
+        string name,
+        Received<DeploymentSetting[]> settings
+    ) =>
         session.PrintTableAsync(
             settings.Items<DeploymentSetting>(),
             $"{name} has no settings. A script declares one as in `DAYS: int = setting(7, \"Days to wait\")`.",

@@ -40,7 +40,9 @@ internal sealed class HandlerReader(SourceModule module, ImmutableArray<Setting>
     public Handler[] ReadAll() => [.. Read().Select(one => one.Handler)];
 
     public static Handler[] Of(SourceModule module) =>
-        module.Errors.Source.Text.Contains(Package, StringComparison.Ordinal) ? new HandlerReader(module).ReadAll() : [];
+        module.Errors.Source.Text.Contains(Package, StringComparison.Ordinal)
+            ? new HandlerReader(module).ReadAll()
+            : [];
 
     /// <summary>Reports the subscriptions that cannot work, and those to types that the host does not have.</summary>
     /// <param name="maySubscribe">Whether the module is the main one, or one that a test deploys.</param>

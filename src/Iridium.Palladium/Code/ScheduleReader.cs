@@ -91,7 +91,10 @@ internal sealed class ScheduleReader(SourceModule module, Origins origins, Immut
     /// <summary>Returns the value of a setting's name; null for any other expression.</summary>
     private JsonElement? SettingOf(Expression expression, params ReadOnlySpan<string> types)
     {
-        if (expression is not Expression.Name name || settings.FirstOrDefault(one => one.Name == name.Id) is not { } found)
+        if (
+            expression is not Expression.Name name
+            || settings.FirstOrDefault(one => one.Name == name.Id) is not { } found
+        )
             return null;
         UsedSettings.Add(found.Name);
         return !found.IsList && types.Contains(found.Type) ? JsonElement.Parse(found.Value) : null;

@@ -6,7 +6,7 @@ using Iridium.Palladium.Errors;
 
 namespace Iridium.Palladium.Code;
 
-/// <summary>One <c>setting()</c> of a module. Its values are JSON, in the form that <see cref="Fit"/> returns.</summary>
+/// <summary>One <c>setting()</c> of a module. Its values are JSON, as <see cref="Fit"/> returns them.</summary>
 /// <param name="Type">One of <see cref="Types"/>: that of the value, or of a list's items.</param>
 /// <param name="Choices">The values of a <c>Literal</c>; otherwise empty.</param>
 internal sealed record Setting(

@@ -218,7 +218,10 @@ internal sealed class SettingReader(SourceModule module)
             return (OriginOf(generic), index) switch
             {
                 ("builtins.list" or "typing.List", _) when !setting.IsList => WithType(
-                    setting with { IsList = true },
+                    setting with
+                    {
+                        IsList = true,
+                    },
                     index,
                     depth + 1
                 ),
@@ -228,7 +231,14 @@ internal sealed class SettingReader(SourceModule module)
                 ("typing.Literal", _) => WithChoices(setting, [index]),
                 _ => null,
             };
-        if (OriginOf(hint) is "builtins.str" or "builtins.int" or "builtins.float" or "builtins.bool" or "decimal.Decimal")
+        if (
+            OriginOf(hint)
+            is "builtins.str"
+                or "builtins.int"
+                or "builtins.float"
+                or "builtins.bool"
+                or "decimal.Decimal"
+        )
             return setting with { Type = OriginOf(hint)!.Split('.')[1] };
         if (hint is not Expression.Name name)
             return null;
@@ -244,7 +254,11 @@ internal sealed class SettingReader(SourceModule module)
             choices is [(_, "str" or "int" or "bool"), ..]
             && choices.All(choice => choice.Type == choices[0].Type && choice.Json.Length <= Setting.MaxValueLength);
         return isUniform
-            ? setting with { Type = choices[0].Type, Choices = [.. choices.Select(choice => choice.Json).Distinct()] }
+            ? setting with
+            {
+                Type = choices[0].Type,
+                Choices = [.. choices.Select(choice => choice.Json).Distinct()],
+            }
             : null;
     }
 

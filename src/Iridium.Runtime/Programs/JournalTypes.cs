@@ -124,7 +124,7 @@ internal sealed partial class Template
 
     public static bool IsForSetting(HostRequest request) => request.Index <= Setting.FirstIndex;
 
-    /// <summary>Answers a request for an argument or, by a negative index, an environment variable or a setting.</summary>
+    /// <summary>Answers a request for an argument, an environment variable or a setting.</summary>
     public HostReply ReplyTo(HostRequest request, IReadOnlyList<string> arguments)
     {
         int index = request.Index;
@@ -132,7 +132,9 @@ internal sealed partial class Template
         {
             >= 0 => arguments.ElementAtOrDefault(index),
             > Setting.FirstIndex => Environment.ElementAtOrDefault(-1 - index),
-            _ => Settings.ElementAtOrDefault(Setting.FirstIndex - index) is { Chosen: not "" } setting ? setting.Chosen : null,
+            _ => Settings.ElementAtOrDefault(Setting.FirstIndex - index) is { Chosen: not "" } setting
+                ? setting.Chosen
+                : null,
         };
         return text is null ? new HostReply.End() : new HostReply.Text(text);
     }

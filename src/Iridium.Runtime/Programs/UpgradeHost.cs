@@ -60,7 +60,10 @@ internal sealed class UpgradeHost(
             HostRequestKind.Clock => clock.ReplyTo(request),
             HostRequestKind.Random => new HostReply.Number(_random.Next(executor.LatestInput)),
             // With the new values, the old code would not reproduce `DELAY = DAYS * 86400`, which would pass for state.
-            _ when step == UpgradeStep.OldTopLevel && Template.IsForSetting(request) => context.Template.ReplyTo(request, []),
+            _ when step == UpgradeStep.OldTopLevel && Template.IsForSetting(request) => context.Template.ReplyTo(
+                request,
+                []
+            ),
             _ => ArgumentSource.ReplyTo(request, _argv ??= ArgumentSource.Argv),
         };
 

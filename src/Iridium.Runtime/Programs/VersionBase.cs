@@ -77,7 +77,10 @@ internal static class VersionBase
             // The JIT would end its slices elsewhere in each run, and a repair needs the same bytes again.
             if (machine.CanRun && before < Math.Min(limits.CallFuel, MaxFuel))
                 Interpreter.Instance.Run(machine, SliceFuel, effects);
-            else if (machine.PendingRequest is { Kind: HostRequestKind.Argument } request && !Template.IsForSetting(request))
+            else if (
+                machine.PendingRequest is { Kind: HostRequestKind.Argument } request
+                && !Template.IsForSetting(request)
+            )
                 machine.Reply(context.Template.ReplyTo(request, arguments));
             else
                 break;

@@ -64,6 +64,28 @@ public abstract class ClientContractTests(TestApplication node)
     private IIridiumTenants Tenants => node.Application.Services.GetRequiredService<IIridiumTenants>();
 
     [Fact]
+    public async Task A_deploy_chooses_settings()
+    {
+        var source = new ProgramSource(
+            "from decimal import Decimal\nfrom iridium import setting\nFEE = setting(Decimal(1))\nTAGS = setting(['a'])",
+            "fees.py"
+        );
+        Dictionary<string, object?> values = new()
+        {
+            ["FEE"] = 2.50m,
+            ["TAGS"] = new List<string> { "b" },
+        };
+
+        Deployment deployed = await Client.DeployAsync("fees", source, new() { Settings = values });
+
+        Assert.Equal(["\"2.50\"", "[\"b\"]"], deployed.Settings.Select(setting => setting.Value.GetRawText()));
+        values["FEE"] = true;
+        await Assert.ThrowsAnyAsync<ArgumentException>(() =>
+            Client.DeployAsync("fees", source, new() { Settings = values })
+        );
+    }
+
+    [Fact]
     public async Task Calls_sends_queries_and_proxies_reach_one_instance()
     {
         const string Key = "a/b %2F?#é";

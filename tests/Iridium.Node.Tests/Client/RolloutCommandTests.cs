@@ -26,6 +26,31 @@ public sealed class RolloutCommandTests(DaemonTenant node) : IClassFixture<Daemo
     }
 
     [Fact]
+    public async Task Settings_are_chosen_listed_and_reset()
+    {
+        const string Source = """
+            from iridium import setting
+            DAYS = setting(7, "Days to wait")
+            ZIP = setting("")
+            TAGS: list[str] = setting([])
+            IS_ON = setting(False)
+            def show(): return f"{DAYS} {ZIP!r} {TAGS} {IS_ON}".replace("'", "`")
+            """;
+        await RunAsync("deploy", node.Folder.File("chosen.py", Source), "--set", "ZIP=10115", "--set", "DAYS=3");
+        Assert.Contains("3 `10115` [] False", await RunAsync("call", "chosen", "show"));
+
+        string plan = await RunAsync("settings", "chosen", "DAYS=4", "--dry-run");
+        Assert.Contains("DAYS 3 -> 4", plan);
+        Assert.Matches(@"DAYS +3 +7 +int +Days to wait", await RunAsync("settings", "chosen"));
+        string changed = await RunAsync("settings", "chosen", "TAGS=a, 1", "IS_ON=True", "--reset", "DAYS");
+        Assert.EndsWith("Deployed chosen version 2", changed);
+        Assert.Contains("7 `10115` [`a`, `1`] True", await RunAsync("call", "chosen", "show"));
+        Assert.Equal("chosen version 2 is up to date", await RunAsync("settings", "chosen", "ZIP=10115"));
+        Assert.Contains("\"default\":7", await RunAsync("settings", "chosen", "--output", "json"));
+        Assert.Contains("'DAYS' must be a whole number", (await node.RunAsync("settings", "chosen", "DAYS=x")).Errors);
+    }
+
+    [Fact]
     public async Task A_deployment_is_upgraded_rolled_back_and_restored()
     {
         await RunAsync("deploy", node.Folder.File("counter.py", Counter("number")));

@@ -191,13 +191,12 @@ internal static partial class References
             operation.TryGetProperty("requestBody", out JsonElement request)
             && request.GetProperty("content").TryGetProperty("application/json", out JsonElement json)
             && json.GetProperty("schema").TryGetProperty("$ref", out JsonElement schema)
-                ? $"{schema}"
-                    .Split('/')
-                    .Skip(1)
-                    .Append("properties")
-                    .Aggregate(document, (parent, name) => parent.GetProperty(name))
-                    .EnumerateObject()
-                    .Select(field => field.Name)
+            && $"{schema}"
+                .Split('/')
+                .Skip(1)
+                .Aggregate(document, (parent, name) => parent.GetProperty(name))
+                .TryGetProperty("properties", out JsonElement properties)
+                ? properties.EnumerateObject().Select(field => field.Name)
                 : [];
         return string.Concat(
             new[]

@@ -114,7 +114,7 @@ internal sealed class UpgradedProgram : IUpgradeHost
         while (!Machine.State.Ended && Machine.PendingRequest is not { Kind: HostRequestKind.Line })
         {
             if (Machine.PendingRequest is { } request)
-                Machine.Reply(Read(request));
+                Machine.Reply(Read(request, UpgradeStep.TopLevel));
             Interpreter.Instance.Run(Machine, 1_000_000, effects);
         }
         foreach (VmEffect.Print print in effects.OfType<VmEffect.Print>())

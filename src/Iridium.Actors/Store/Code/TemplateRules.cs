@@ -33,7 +33,7 @@ internal static class TemplateRules
         if (!AllowsNote(template.Note) || template.Author.Length > MaxAuthorLength)
             return "the note or the author of a version is too long";
         if (template.CalculateSize() > MaxBytes)
-            return $"the arguments, settings, handlers, host functions and grants of a version exceed {MaxBytes:N0} bytes";
+            return $"a version's arguments, settings, handlers, host functions and grants exceed {MaxBytes:N0} bytes";
         if (template.Settings.Count > Setting.Max || !template.ParsedSettings.All(setting => setting.IsValid))
             return "a version has too many settings, or an invalid one";
         if (template.Settings.DistinctBy(setting => setting.Name).Count() < template.Settings.Count)

@@ -45,7 +45,7 @@ internal static class TestingModule
             """
 
         def set_settings(deployment: str, /, **values: Any) -> None:
-            """Chooses settings for the deployment of a module that the test has imported: `set_settings("app", DAYS=3)`.
+            """Chooses settings for the deployment of a module that the test imports: `set_settings("app", DAYS=3)`.
 
             Call it before the deployment has an instance. Its schedules start again. It raises `ValueError` for a name
             or a value that a node would reject.
