@@ -31,6 +31,8 @@ items:
     href: ../embed/events.md
   - name: Publish from EF Core
     href: ../embed/outbox.md
+  - name: Offer recipes
+    href: ../embed/recipes.md
   - name: Report failures to customers
     href: ../embed/health-events.md
   - name: Isolate and bill tenants

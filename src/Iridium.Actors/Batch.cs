@@ -16,7 +16,13 @@ public sealed record Batch
     internal static readonly ImmutableArray<JobAction> Actions =
     [
         .. Enum.GetValues<JobAction>()
-            .Except([JobAction.Upgrade, JobAction.DeleteDeployment, JobAction.DeleteTenant, JobAction.Redeliver]),
+            .Except([
+                JobAction.Upgrade,
+                JobAction.DeleteDeployment,
+                JobAction.DeleteTenant,
+                JobAction.Redeliver,
+                JobAction.RollOut,
+            ]),
     ];
 
     /// <summary>Creates a batch that applies an action to the programs that match a query.</summary>

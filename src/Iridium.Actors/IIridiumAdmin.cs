@@ -45,6 +45,35 @@ public interface IIridiumAdmin : IIridiumClient
     /// <param name="name">The deployment's name.</param>
     IDeploymentHandle GetDeploymentHandle(string name);
 
+    /// <summary>Lists the recipes that the tenant can install, in the order in which they were added.</summary>
+    /// <remarks>It leaves out those that have errors, or that need a host module which the tenant lacks.</remarks>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task<IReadOnlyList<Recipe>> ListRecipesAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Deploys a recipe under its own name. The deployment follows the recipe's later versions until its code is
+    /// edited. Repeating the call changes only the settings that it names, or updates a deployment that is behind.
+    /// </summary>
+    /// <param name="name">The recipe's name.</param>
+    /// <param name="options">
+    /// As for a deploy. To replace a deployment that has its own code, set <see cref="DeployOptions.ExpectedVersion"/>.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The deployment's latest version.</returns>
+    /// <exception cref="ProgramNotFoundException">There is no such recipe.</exception>
+    /// <exception cref="ArgumentException">A setting has a wrong name or type.</exception>
+    /// <exception cref="InvalidScriptException">
+    /// The recipe has errors, or needs a grant that the tenant lacks.
+    /// </exception>
+    /// <exception cref="DeploymentRejectedException">
+    /// The tenant has its own code under that name, or the plan has rejected the update.
+    /// </exception>
+    Task<Deployment> InstallRecipeAsync(
+        string name,
+        DeployOptions? options = null,
+        CancellationToken cancellationToken = default
+    );
+
     /// <summary>Lists the current version of each deployment, ordered by name.</summary>
     /// <param name="cancellationToken">Cancels the enumeration.</param>
     IAsyncEnumerable<Deployment> ListDeploymentsAsync(CancellationToken cancellationToken = default);

@@ -120,6 +120,12 @@ public enum JobAction
 
     /// <summary>Delivers the logged events that a deployment has missed. It counts events, not programs.</summary>
     Redeliver = 10,
+
+    /// <summary>
+    /// Deploys a new version of a recipe to the tenants that have installed it. It starts by itself, and counts
+    /// tenants. If it is cancelled, the remaining tenants stay behind until the recipe's next version.
+    /// </summary>
+    RollOut = 11,
 }
 
 /// <summary>Whether a job is running, or how it ended.</summary>
@@ -147,11 +153,14 @@ public sealed record JobDescription
     /// <summary>What the job does.</summary>
     public required JobAction Action { get; init; }
 
-    /// <summary>The tenant whose programs it acts on.</summary>
+    /// <summary>The tenant whose programs it acts on; <c>*</c> for the rollout of a recipe.</summary>
     public required string Tenant { get; init; }
 
     /// <summary>The deployment whose programs it acts on; <see langword="null"/> for a whole tenant.</summary>
     public string? Deployment { get; init; }
+
+    /// <summary>The version of the recipe that a rollout deploys; otherwise <see langword="null"/>.</summary>
+    public int? RecipeVersion { get; init; }
 
     /// <summary>A batch's filters, as text for people; <see langword="null"/> if it has none.</summary>
     public string? Filter { get; init; }

@@ -7,7 +7,9 @@ namespace Iridium.Actors;
 /// <remarks>Every operation needs the store, and throws <see cref="StoreUnavailableException"/> without it.</remarks>
 public interface IIridiumTenants
 {
-    /// <summary>The jobs that delete tenants. A tenant's other jobs are in <see cref="IIridiumAdmin.Jobs"/>.</summary>
+    /// <summary>
+    /// The jobs that delete tenants or roll out recipes. A tenant's own jobs are in <see cref="IIridiumAdmin.Jobs"/>.
+    /// </summary>
     IIridiumJobs Jobs { get; }
 
     /// <summary>Returns a tenant's limits and usage, or <see langword="null"/> if it has never been used.</summary>
@@ -39,6 +41,15 @@ public interface IIridiumTenants
     /// <summary>Lists all tenants, ordered by name.</summary>
     /// <param name="cancellationToken">Cancels the enumeration.</param>
     IAsyncEnumerable<TenantDescription> ListAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Lists the deployments that have an earlier version of a recipe than this node, ordered by tenant. The
+    /// <see cref="Deployment.RecipeProblem"/> of each says why, also if it only waits for a pause or a release to end.
+    /// </summary>
+    /// <param name="recipe">The recipe's name.</param>
+    /// <param name="cancellationToken">Cancels the enumeration.</param>
+    /// <exception cref="ProgramNotFoundException">There is no such recipe.</exception>
+    IAsyncEnumerable<Deployment> ListBehindRecipeAsync(string recipe, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Replaces a tenant's limits. Memory per program and fuel per call apply from each program's next activation.

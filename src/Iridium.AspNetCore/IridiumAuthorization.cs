@@ -58,6 +58,7 @@ public static class IridiumAuthorization
         action switch
         {
             JobAction.Upgrade or JobAction.DeleteDeployment or JobAction.DeleteTenant => IridiumRoles.Deploy,
+            JobAction.RollOut => IridiumRoles.Deploy,
             JobAction.Retry or JobAction.Dismiss or JobAction.Cancel or JobAction.Resume => IridiumRoles.Operate,
             JobAction.Redeliver => IridiumRoles.Operate,
             _ => IridiumRoles.Admin,

@@ -57,6 +57,20 @@ public sealed record Deployment
     /// </summary>
     public int? RolledBackTo { get; init; }
 
+    /// <summary>
+    /// The recipe that the version comes from; <see langword="null"/> if it has none, or its code has been edited.
+    /// </summary>
+    public string? Recipe => RecipeVersion is null ? null : Name;
+
+    /// <summary>The version of <see cref="Recipe"/> that it has; <see langword="null"/> without that.</summary>
+    public int? RecipeVersion { get; init; }
+
+    /// <summary>
+    /// Why the latest version has not followed its recipe's later version; otherwise <see langword="null"/>. The update
+    /// is tried again after each change of the settings.
+    /// </summary>
+    public string? RecipeProblem { get; init; }
+
     /// <summary>Who deployed the version; <see langword="null"/> if that is not known.</summary>
     public string? Author { get; init; }
 
@@ -224,6 +238,9 @@ public sealed record DeployOptions
 
     /// <summary>Whether the caller may not read the tenant's events, and so gets only the backtest's numbers.</summary>
     internal bool HidesEvents { get; init; }
+
+    /// <summary>The version of the recipe whose source is deployed; null for any other source.</summary>
+    internal int? RecipeVersion { get; init; }
 }
 
 /// <summary>How far an operation on many programs has come, such as a plan or an export.</summary>

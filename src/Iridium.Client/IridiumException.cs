@@ -44,6 +44,9 @@ public sealed class DeploymentRejectedException(string message, DeploymentPlan? 
 {
     /// <summary>The plan, if it is what rejected the deployment; otherwise <see langword="null"/>.</summary>
     public DeploymentPlan? Plan => plan;
+
+    /// <summary>The reason without the advice for a deploy's caller, if the message has such advice.</summary>
+    internal string? Reason { get; init; }
 }
 
 /// <summary>The caller stopped waiting. The outcome of the operation is unknown.</summary>

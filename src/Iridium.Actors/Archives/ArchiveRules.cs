@@ -23,6 +23,7 @@ internal sealed class ArchiveRules
 
     private readonly Dictionary<(string Deployment, int Version), string> _versions = [];
     private readonly Dictionary<string, string> _handlers = [];
+    private readonly Dictionary<string, int> _recipeVersions = [];
     private readonly HashSet<string> _startedModules = [];
     private readonly HashSet<string> _deployments = [];
     private ArchiveHeader? _header;
@@ -145,6 +146,9 @@ internal sealed class ArchiveRules
     /// <summary>Returns the <see cref="Template.StoredHandlers"/> of a template in the archive.</summary>
     public string? HandlersOf(string template) => _handlers.GetValueOrDefault(template);
 
+    /// <summary>Returns the <see cref="Template.RecipeVersion"/> of a template in the archive.</summary>
+    public int RecipeVersionOf(string template) => _recipeVersions.GetValueOrDefault(template);
+
     private static bool IsKey(string key) => key.Length == 32 && key.All(char.IsAsciiHexDigitLower);
 
     private static bool IsSource(string source) => source.Length <= 4 * Names.MaxBytes && !source.Contains('\0');
@@ -232,6 +236,8 @@ internal sealed class ArchiveRules
         _settings[hash.Hex] = BlobHash.Of(settings.ToByteArray());
         if (template.StoredHandlers is { } handlers)
             _handlers[hash.Hex] = Handler.Format(Handler.Parse(handlers));
+        if (template.RecipeVersion > 0)
+            _recipeVersions[hash.Hex] = template.RecipeVersion;
         if (template.Module.Length == 0)
             return;
         Require(origin.Kind == ProgramKind.Service, "a started module is not a service");

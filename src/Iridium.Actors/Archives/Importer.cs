@@ -230,6 +230,7 @@ internal sealed class Importer(
         var version = new DeploymentRecord(tenant, name, number, template, image, deployedAt)
         {
             Handlers = rules.HandlersOf(archived.Template),
+            RecipeVersion = rules.RecipeVersionOf(archived.Template),
             Canary = archived.CanaryPercent > 0 ? new Canary(archived.CanaryPercent, archived.StableVersion) : null,
             Schedules = archived.Schedules.Length == 0 ? null : ReadSchedules(),
             State = archived.State switch

@@ -223,4 +223,36 @@ internal static partial class Log
         int maxWorkers,
         long mebibytes
     );
+
+    [LoggerMessage(100, LogLevel.Error, "Version {Version} of the recipe {Recipe} cannot be installed: {Error}")]
+    public static partial void RecipeInvalid(this ILogger logger, string recipe, int version, string error);
+
+    [LoggerMessage(
+        101,
+        LogLevel.Warning,
+        "The source of the recipe {Recipe} has changed, but its version is still {Version}, so the tenants that have "
+            + "it keep the earlier source. Raise the version in AddRecipe"
+    )]
+    public static partial void RecipeChanged(this ILogger logger, string recipe, int version);
+
+    [LoggerMessage(
+        102,
+        LogLevel.Information,
+        "Version {Version} of the recipe {Recipe} is rolled out. Tenants: {Updated}"
+    )]
+    public static partial void RecipeRolledOut(this ILogger logger, string recipe, int version, long updated);
+
+    [LoggerMessage(
+        103,
+        LogLevel.Warning,
+        "Version {Version} of the recipe {Recipe} has reached {Updated} of its tenants, and has left {Behind} behind. "
+            + "`iridium recipes behind` says why. If you correct the recipe, raise its version again"
+    )]
+    public static partial void RecipeLeftBehind(
+        this ILogger logger,
+        string recipe,
+        int version,
+        long updated,
+        long behind
+    );
 }

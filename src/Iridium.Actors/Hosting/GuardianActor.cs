@@ -143,6 +143,10 @@ internal sealed class GuardianActor : ReceiveActor
     private static Props JobProps(NodeServices node, ClientContext clients)
     {
         Func<JobQueue.Step, Task<int?>> runStep = new JobSteps(clients, node).RunAsync;
-        return Props.Create(() => new JobActor(runStep, node.Session, node.Membership, node.Environment));
+        Func<Task>? startRollouts =
+            clients.Recipes.Versions.Count > 0 ? new RecipeRollouts(clients, node).StartDueAsync : null;
+        return Props.Create(() =>
+            new JobActor(runStep, startRollouts, node.Session, node.Membership, node.Environment)
+        );
     }
 }

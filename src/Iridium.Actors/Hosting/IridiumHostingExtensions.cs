@@ -64,7 +64,8 @@ public static partial class IridiumHostingExtensions
             OptionsOf(provider),
             CreateHostFunctions(provider),
             provider.GetRequiredService<ToolModule>(),
-            provider.GetRequiredService<AuditLog>()
+            provider.GetRequiredService<AuditLog>(),
+            new RecipeCatalog([.. provider.GetServices<RegisteredRecipe>()])
         ));
         services.TryAddSingleton(provider => new ToolModule(
             [.. provider.GetServices<INotebookToolProvider>()],
@@ -182,6 +183,53 @@ public static partial class IridiumHostingExtensions
         builder.Services.Configure<EventDeclarations>(events => events.Types.Add((type, typeof(T))));
         return builder.AddHostFunctions(host => host.AddEvent(type, typeof(T)));
     }
+
+    /// <summary>
+    /// Offers a script to all tenants, who install it in the dashboard or with
+    /// <see cref="IIridiumAdmin.InstallRecipeAsync"/>. When every node has a higher version, a job deploys that to the
+    /// tenants that have installed it and have not edited its code.
+    /// </summary>
+    /// <param name="builder">The builder.</param>
+    /// <param name="name">The recipe's name, which is also that of its deployments.</param>
+    /// <param name="version">From 1. Raise it whenever the source changes.</param>
+    /// <param name="source">
+    /// The script. The first line of its docstring is its title, and the rest describes it.
+    /// </param>
+    /// <param name="expireAfter">The <see cref="DeployOptions.ExpireAfter"/> of new installations.</param>
+    /// <returns>The builder.</returns>
+    /// <exception cref="ArgumentException">The name is invalid or taken, or the version is below 1.</exception>
+    public static IIridiumBuilder AddRecipe(
+        this IIridiumBuilder builder,
+        string name,
+        int version,
+        ProgramSource source,
+        TimeSpan? expireAfter = null
+    )
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        Names.ValidateDeployment(name, nameof(name));
+        ArgumentOutOfRangeException.ThrowIfLessThan(version, 1);
+        ProgramSource.Validate(source);
+        IEnumerable<RegisteredRecipe> others = builder
+            .Services.Where(service => service.ServiceType == typeof(RegisteredRecipe))
+            .Select(service => (RegisteredRecipe)service.ImplementationInstance!);
+        if (others.Any(other => other.Id.Name == name))
+            throw new ArgumentException(
+                $"The recipe '{name}' has been added already. Add only its latest version.",
+                nameof(name)
+            );
+        builder.Services.AddSingleton(new RegisteredRecipe(new RecipeVersion(name, version), source, expireAfter));
+        return builder;
+    }
+
+    /// <inheritdoc cref="AddRecipe(IIridiumBuilder, string, int, ProgramSource, TimeSpan?)"/>
+    public static IIridiumBuilder AddRecipe(
+        this IIridiumBuilder builder,
+        string name,
+        int version,
+        string source,
+        TimeSpan? expireAfter = null
+    ) => builder.AddRecipe(name, version, new ProgramSource(source, $"{name}.py"), expireAfter);
 
     /// <summary>
     /// Declares a rate limit for the whole cluster. Host functions name it in

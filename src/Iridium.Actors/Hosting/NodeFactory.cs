@@ -89,6 +89,7 @@ internal sealed class NodeFactory(ClientContext clients, ILogger logger, IServic
             .GetRequiredService<IServiceProviderIsService>()
             .IsService(typeof(IHealthEventHandler));
         store?.HealthNotices.HasHandler = hasHandler;
+        store?.Leases.Recipes = clients.Recipes.Versions;
         store?.DefaultMaxStoredBytes = _options.Limits.MaxStoredBytesPerTenant;
         membership.UpdateProfile(profile =>
             profile with

@@ -13,19 +13,23 @@ internal sealed class JobActor : ReceiveActor, IWithTimers, IJobHost
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly Func<JobQueue.Step, Task<int?>> _runStep;
+    private readonly Func<Task>? _startRollouts;
     private readonly StoreSession _session;
     private readonly ClusterMembership _membership;
     private readonly NodeEnvironment _environment;
     private readonly JobMachine _machine;
 
+    /// <param name="startRollouts">Null if the application has no recipes. It reports its own failures.</param>
     public JobActor(
         Func<JobQueue.Step, Task<int?>> runStep,
+        Func<Task>? startRollouts,
         StoreSession session,
         ClusterMembership membership,
         NodeEnvironment environment
     )
     {
         _runStep = runStep;
+        _startRollouts = startRollouts;
         _session = session;
         _membership = membership;
         _environment = environment;
@@ -33,6 +37,7 @@ internal sealed class JobActor : ReceiveActor, IWithTimers, IJobHost
         Receive<Tick>(_ => _machine.OnTick());
         Receive<ReadJobs>(_ => _machine.Refresh());
         Receive<JobsRead>(read => _machine.OnJobsRead(read.Jobs));
+        Receive<RolloutsStarted>(_ => _machine.OnRolloutsStarted());
         Receive<StartSteps>(_ => _machine.StartDueSteps());
         Receive<StepEnded>(ended => _machine.OnStepEnded(ended.Job, ended.Programs));
         Receive<StepFailed>(failed => _machine.OnStepFailed(failed.Job));
@@ -44,6 +49,8 @@ internal sealed class JobActor : ReceiveActor, IWithTimers, IJobHost
     private sealed record JobsRead(IReadOnlyList<JobRecord>? Jobs);
 
     private sealed record Tick;
+
+    private sealed record RolloutsStarted;
 
     private sealed record StartSteps;
 
@@ -59,12 +66,16 @@ internal sealed class JobActor : ReceiveActor, IWithTimers, IJobHost
 
     StoreStatus IJobHost.Store => _session.Status;
 
+    bool IJobHost.HasRecipes => _startRollouts is not null;
+
     protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TickInterval);
 
     void IJobHost.ReadJobs() =>
         _session
             .ReadAsync(store => store.Jobs.ListRunningAsync(), CancellationToken.None)
             .PipeTo(Self, success: jobs => new JobsRead(jobs), failure: _ => new JobsRead(null));
+
+    void IJobHost.StartRollouts() => _startRollouts!().PipeTo(Self, success: () => new RolloutsStarted());
 
     void IJobHost.RunStep(JobQueue.Step step) =>
         _runStep(step)

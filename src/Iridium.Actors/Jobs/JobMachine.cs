@@ -14,6 +14,14 @@ internal interface IJobHost
 
     StoreStatus Store { get; }
 
+    /// <summary>Whether the application has recipes.</summary>
+    bool HasRecipes { get; }
+
+    /// <summary>
+    /// Adds the rollouts that are due to the store, and calls <see cref="JobMachine.OnRolloutsStarted"/>.
+    /// </summary>
+    void StartRollouts();
+
     /// <summary>Reads the running jobs, and calls <see cref="JobMachine.OnJobsRead"/>.</summary>
     void ReadJobs();
 
@@ -33,7 +41,11 @@ internal interface IJobHost
 /// </remarks>
 internal sealed class JobMachine(IJobHost host)
 {
+    /// <summary>How soon a recipe follows a release or the end of a pause. Each look takes one statement.</summary>
+    private static readonly TimeSpan RolloutInterval = TimeSpan.FromSeconds(2);
+
     private readonly JobQueue _queue = new();
+    private TimeSpan _rolloutsAt = TimeSpan.MinValue;
     private bool _isReading;
     private bool _isReadStale;
     private bool _hasJobs;
@@ -50,7 +62,14 @@ internal sealed class JobMachine(IJobHost host)
     {
         if (_hasJobs || host.View.Coordinator is null)
             Refresh();
+        if (host.HasRecipes && host.Now >= _rolloutsAt && IsResponsible && host.Store.IsUsable)
+        {
+            _rolloutsAt = TimeSpan.MaxValue;
+            host.StartRollouts();
+        }
     }
+
+    public void OnRolloutsStarted() => _rolloutsAt = host.Now + RolloutInterval;
 
     /// <summary>A job may have been started, by any node.</summary>
     public void Refresh()

@@ -21,7 +21,8 @@ internal sealed class ClientContext(
     IridiumOptions options,
     HostFunctions host,
     ToolModule tools,
-    AuditLog audit
+    AuditLog audit,
+    RecipeCatalog recipes
 )
 {
     /// <summary>The rows of a page of <see cref="ReadAllAsync"/>, which a slow reader keeps in memory.</summary>
@@ -50,6 +51,8 @@ internal sealed class ClientContext(
     public ToolModule Tools => tools;
 
     public AuditLog Audit => audit;
+
+    public RecipeCatalog Recipes => recipes;
 
     public NotebookCode NotebookCode { get; } = new(options.Notebooks);
 

@@ -139,16 +139,18 @@ internal sealed class Deployer(
             options
         );
         (Template template, Blob? image) = await AddBaseAsync(candidate.Code).ConfigureAwait(false);
+        var owner = new BlobOwner(tenant, name) { RequiresTenant = candidate.Current is not null };
         var record = new DeploymentRecord(
             tenant,
             name,
             template.Version,
-            await node.Catalog.PutAsync(new BlobOwner(tenant, name), template, image!.Bytes).ConfigureAwait(false),
+            await node.Catalog.PutAsync(owner, template, image!.Bytes).ConfigureAwait(false),
             new BlobHash(template.Image),
             node.Clock.Now
         )
         {
             Handlers = template.StoredHandlers is { } handlers ? Handler.Format(Handler.Parse(handlers)) : null,
+            RecipeVersion = template.RecipeVersion,
             Canary = options.CanaryPercent is { } percent
                 ? new Canary(percent, candidate.Current!.Stable.Version)
                 : null,
@@ -351,6 +353,7 @@ internal sealed class Deployer(
         );
         template.Environment.AddRange(model.Environment);
         template.Warnings.AddRange(warnings);
+        RecipeRules.SetOrigin(template, options.RecipeVersion, model, previous?.Template);
         Sign(template, options);
         // A rollback keeps the current grants, so that it never brings back one that was taken away.
         template.Grants = options.Grants?.ToStored() ?? previous?.Template.Grants ?? "";
@@ -503,8 +506,9 @@ internal sealed class Deployer(
                 continue;
             if (await FindStragglerAsync(version).ConfigureAwait(false) is not { } straggler)
                 continue;
+            string instance = options.HidesEvents ? "an instance" : $"{straggler.Id}";
             throw new DeploymentRejectedException(
-                $"The new source drops the migration {missed}(), which {straggler.Id} has not run: it is still "
+                $"The new source drops the migration {missed}(), which {instance} has not run: it is still "
                     + $"on version {version}. Nothing was deployed. "
                     + $"Keep the migration until every instance has run it; `iridium upgrade {name}` upgrades "
                     + $"the passivated ones."

@@ -208,6 +208,15 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return deployed with { Warnings = compiled.Warnings };
     }
 
+    public Task<IReadOnlyList<Recipe>> ListRecipesAsync(CancellationToken cancellationToken = default) =>
+        new IridiumRecipes(tenant, context).ListAsync(cancellationToken);
+
+    public Task<Deployment> InstallRecipeAsync(
+        string name,
+        DeployOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => new IridiumRecipes(tenant, context).InstallAsync(name, options, cancellationToken);
+
     public async Task<ProgramHandle> SpawnAsync(
         ProgramSource source,
         SpawnOptions? options = null,

@@ -121,7 +121,10 @@ internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridi
                     + $"removes the data now."
             );
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        Task cancelling = store.Jobs.EndAsync(job, JobStatus.Cancelled, error: null, node.Clock.Now);
+        Task cancelling =
+            job.Description.Action == JobAction.RollOut
+                ? store.Recipes.CancelRolloutAsync(job, node.Clock.Now)
+                : store.Jobs.EndAsync(job, JobStatus.Cancelled, error: null, node.Clock.Now);
         await context
             .Audit.RecordAsync(job.Description.Tenant, $"cancel job {id}", cancelling)
             .WaitAsync(cancellationToken)

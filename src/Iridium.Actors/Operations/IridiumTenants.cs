@@ -30,6 +30,11 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
             : null;
     }
 
+    public IAsyncEnumerable<Deployment> ListBehindRecipeAsync(
+        string recipe,
+        CancellationToken cancellationToken = default
+    ) => IridiumRecipes.ListBehindAsync(context, recipe, afterTenant: null, cancellationToken);
+
     public async Task<UsageHistory> GetUsageHistoryAsync(
         string? tenant,
         DateTimeOffset since,

@@ -28,6 +28,9 @@ internal sealed class JobSteps(ClientContext context, NodeServices node)
             if (job?.Description.Status != JobStatus.Running)
                 return null;
             AuditScope.Current = new AuditScope($"job {job.Description.Id}");
+            // A rollout takes a turn of each tenant in place of one for the whole step.
+            if (job.Description.Action == JobAction.RollOut)
+                return await new RolloutStep(job, step, context, node, store).RunAsync().ConfigureAwait(false);
             // A tenant must not be able to delay its own deletion.
             bool isOfOperator = job.Description.Action == JobAction.DeleteTenant;
             RequestAccount account = context.RequestsOf(isOfOperator ? null : job.Description.Tenant);

@@ -65,5 +65,8 @@ internal sealed class SettingChooser(
             $"The setting '{setting.Name}' of '{deployment}' is {Excerpt.Of(setting.Value)}, but in the new source "
                 + $"{reason}. Nothing was deployed. Give it a new value in the same deploy, with "
                 + $"--set {setting.Name}=VALUE (Settings in the API)."
-        );
+        )
+        {
+            Reason = $"The setting '{setting.Name}' is {Excerpt.Of(setting.Value)}, but in the new source {reason}.",
+        };
 }

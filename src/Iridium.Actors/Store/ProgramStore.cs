@@ -59,6 +59,8 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
 
     public DeploymentTable Deployments { get; } = new(database, options);
 
+    public RecipeTable Recipes { get; } = new(database);
+
     public TenantTable Tenants { get; } = new(database);
 
     public TokenTable Tokens { get; } = new(database);

@@ -399,6 +399,12 @@ internal sealed record DeploymentRecord(
     /// <summary>The <see cref="Template.StoredHandlers"/> of a version that is added. It is not read back.</summary>
     public string? Handlers { get; init; }
 
+    /// <summary>The <see cref="Template.RecipeVersion"/> of a version that is added. It is not read back.</summary>
+    public int RecipeVersion { get; init; }
+
+    /// <inheritdoc cref="Deployment.RecipeProblem"/>
+    public string? RecipeProblem { get; init; }
+
     public DeploymentState State { get; init; }
 
     /// <summary>What <see cref="ScheduleState.Format"/> has returned. Only the latest version has it.</summary>

@@ -34,10 +34,7 @@ internal sealed class GrantCheck(string tenant, Grants ofTenant, Grants ofDeploy
                 : "only a notebook has tools",
             not HostCallRequest.End when Names.IsNotebook(self) => OnlyTools,
             HostCallRequest.End end when end.Program != self && Names.IsNotebook(self) => OnlyTools,
-            HostCallRequest.HostFunction http when ModuleOf(http.Name) == HostFunctions.HttpModule => DenyModule(
-                "http"
-            ),
-            HostCallRequest.HostFunction function => DenyModule(ModuleOf(function.Name)),
+            HostCallRequest.HostFunction function => DenyFunction(function.Name),
             HostCallRequest.Start start => Names.FindInternalUse(start.Name) ?? DenyStart(),
             HostCallRequest.End end when end.Program != self => Names.FindInternalUse(end.Program) ?? DenyEnd(),
             HostCallRequest.Publish => Deny(grants => grants.CallPrograms, "publish events", "call-programs"),
@@ -45,6 +42,10 @@ internal sealed class GrantCheck(string tenant, Grants ofTenant, Grants ofDeploy
             HostCallRequest.Watch { Program: { } recipient } => DenyCall(recipient, self),
             _ => null,
         };
+
+    /// <param name="function">The qualified name of a host function.</param>
+    public string? DenyFunction(string function) =>
+        DenyModule(ModuleOf(function) == HostFunctions.HttpModule ? "http" : ModuleOf(function));
 
     /// <summary>Checks a call, a send, a timer or a watch that runs a function of a program.</summary>
     public string? DenyCall(string program, string self) =>

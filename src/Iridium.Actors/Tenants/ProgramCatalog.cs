@@ -117,6 +117,8 @@ internal sealed class ProgramCatalog(StoreSession session, TenantRegistry tenant
             Settings = DeploymentSettings.Of(template.ParsedSettings),
             NextOccurrence = ScheduleState.Parse(record.Schedules).Min(schedule => schedule.Next),
             RolledBackTo = template.RolledBackTo > 0 ? template.RolledBackTo : null,
+            RecipeVersion = template.RecipeVersion > 0 ? template.RecipeVersion : null,
+            RecipeProblem = record.RecipeProblem,
             Author = template.Author.Length > 0 ? template.Author : null,
             Note = template.Note.Length > 0 ? template.Note : null,
             Warnings = StoredWarning.In(template),
@@ -130,7 +132,7 @@ internal sealed class ProgramCatalog(StoreSession session, TenantRegistry tenant
 
     public void InvalidateDeployments() => Interlocked.Increment(ref _generation);
 
-    private static DeploymentTrigger Describe(Handler handler) =>
+    public static DeploymentTrigger Describe(Handler handler) =>
         handler.Times switch
         {
             null => new() { Handler = handler.Function, EventType = handler.Pattern },

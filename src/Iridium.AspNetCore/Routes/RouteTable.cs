@@ -30,6 +30,7 @@ internal sealed class RouteTable
             .. DeploymentRoutes.All,
             .. SettingRoutes.All,
             .. RolloutRoutes.All,
+            .. RecipeRoutes.All,
             .. new JobRoutes(services).All,
             .. BatchRoutes.All,
             .. new TenantRoutes(services).All,

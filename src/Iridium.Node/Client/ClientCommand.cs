@@ -28,6 +28,7 @@ internal sealed class ClientCommand(string name, string description, Symbol[] sy
             TenantCommands.Create(),
             SecretCommands.Create(),
             WebhookCommands.Create(),
+            new RecipeCommands().Create(),
             new RateLimitCommands().Create(),
             TokenCommands.Create(),
         ];

@@ -180,7 +180,7 @@ internal static class JobCommands
 
     private static string HowToFollow(ClientSession session, JobDescription job) =>
         $"`iridium jobs wait {job.Id}"
-        + $"{(job.Action == JobAction.DeleteTenant ? "" : TenantOption(session))}` follows it.";
+        + $"{(job.Action is JobAction.DeleteTenant or JobAction.RollOut ? "" : TenantOption(session))}` follows it.";
 
     private static string TitleOf(JobDescription job) =>
         job.Action switch
@@ -188,11 +188,18 @@ internal static class JobCommands
             JobAction.Upgrade => $"upgrade {job.Deployment}",
             JobAction.DeleteDeployment => $"delete deployment {job.Deployment}",
             JobAction.DeleteTenant => $"delete tenant {job.Tenant}",
+            JobAction.RollOut => $"roll out {job.Deployment} version {job.RecipeVersion}",
             JobAction.Call => $"call {job.Deployment} {job.Function}",
             var other => $"{other.ToName()} {job.Deployment}",
         };
 
-    private static string UnitOf(JobDescription job) => job.Action == JobAction.Redeliver ? "events" : "programs";
+    private static string UnitOf(JobDescription job) =>
+        job.Action switch
+        {
+            JobAction.Redeliver => "events",
+            JobAction.RollOut => "tenants",
+            _ => "programs",
+        };
 
     private static string RateOf(JobDescription job) =>
         job.Rate is > 0 and var rate ? $"{rate:N0} a second" : "no limit";
@@ -284,7 +291,9 @@ internal static class JobCommands
         string reason = job.Error is { } error ? $": {error.TrimEnd('.')}" : "";
         throw session.Stopped(
             $"job {job.Id} {ending} after {ProgressOf(job)} {UnitOf(job)}{reason}",
-            $"what it has done stays done; start it again for the other {UnitOf(job)}"
+            job.Action == JobAction.RollOut
+                ? $"`iridium recipes behind {job.Deployment}` lists the other tenants"
+                : $"what it has done stays done; start it again for the other {UnitOf(job)}"
         );
     }
 
@@ -292,6 +301,11 @@ internal static class JobCommands
     {
         if (job.Failed == 0)
             return;
+        if (job.Action == JobAction.RollOut)
+            throw session.Stopped(
+                $"the rollout has left {ClientSession.Count(job.Failed, "tenant")} behind",
+                $"`iridium recipes behind {job.Deployment}` says why"
+            );
         if (job.Action == JobAction.Redeliver)
             throw session.Stopped(
                 $"{ClientSession.Count(job.Failed, "event")} could not be sent again",

@@ -26,7 +26,7 @@ internal sealed class RootHelp(HelpAction standard) : SynchronousCommandLineActi
         ("Inspect programs", ["ps", "describe", "logs", "history", "files"]),
         ("Repair failures", ["failures", "retry", "dismiss", "restore", "resume", "jobs"]),
         ("Remove or move", ["terminate", "delete", "export", "import"]),
-        ("Manage tenants", ["tenants", "token", "secrets", "settings", "rate-limits"]),
+        ("Manage tenants", ["tenants", "token", "secrets", "recipes", "settings", "rate-limits"]),
         ("Run a cluster", ["dev", "doctor", "certs", "store", "host", "pbm"]),
         ("Serve agents", ["mcp", "notebooks"]),
         ("Use this tool", ["help", "completion"]),

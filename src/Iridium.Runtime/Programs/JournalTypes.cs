@@ -118,6 +118,7 @@ internal sealed partial class Template
     public bool IsEquivalentTo(Template other) =>
         (SourceHash, Kind, Restart, IsInputClosed, Grants, ExpireAfter)
             == (other.SourceHash, other.Kind, other.Restart, other.IsInputClosed, other.Grants, other.ExpireAfter)
+        && RecipeVersion == other.RecipeVersion
         && Arguments.Equals(other.Arguments)
         && Environment.Equals(other.Environment)
         && Settings.Equals(other.Settings);

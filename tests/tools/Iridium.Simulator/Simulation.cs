@@ -19,6 +19,7 @@ internal sealed class Simulation : IDisposable
     public Simulation(int seed, Settings? settings = null, Focus? focus = null)
     {
         Focus = focus ?? Focus.None;
+        HasRecipes = Focus.Workloads is [] ? settings is null && seed % 5 == 0 : Focus.Workloads.Contains("Recipe");
         Random = new Random(seed);
         Settings = settings ?? new Settings(Random, Focus.Faults);
         Log = new RunLog(Timeline);
@@ -43,6 +44,9 @@ internal sealed class Simulation : IDisposable
     public Focus Focus { get; }
 
     public Settings Settings { get; }
+
+    /// <summary>Whether the run has the <see cref="RecipeWorkload"/>, which each node must know at its start.</summary>
+    public bool HasRecipes { get; }
 
     /// <summary>The virtual time that each phase without faults may take.</summary>
     private TimeSpan MaxPhase => TimeSpan.FromSeconds(150) * Settings.Slowdown;

@@ -21,7 +21,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
     private static SqlText Select(string tenant) =>
         $"""
             SELECT CAST({tenant} AS TEXT) AS tenant, name, version, template, image, deployed_at, canary_percent,
-                stable_version, schedules, {PauseTable.OfVersion} AS pause,
+                stable_version, schedules, recipe_problem, {PauseTable.OfVersion} AS pause,
                 {DeploymentStates.Of($"d.tenant", $"d.name")} AS deployment_state
             FROM iridium_deployment d WHERE tenant = {TenantTable.IdOf(tenant)} AND {ImportTable.IsPublished("d")}
             """;
@@ -37,12 +37,20 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
         WHERE p.origin = o.id AND {StoredStatus.IsAlive("p")}
         """;
 
-    /// <summary>Adds a version if it directly follows the latest one, and creates the tenant if necessary.</summary>
+    /// <summary>
+    /// Adds a version if it directly follows the latest one. The first creates its tenant if necessary.
+    /// </summary>
     /// <returns>Whether it was added.</returns>
     public Task<bool> AddAsync(DeploymentRecord deployment) => database.WriteAsync("deploy", async transaction =>
         {
             (_, string name, int version, _, _, _) = deployment;
-            long tenant = await TenantTable.CreateAndLockAsync(transaction, deployment.Tenant);
+            // A later version must not bring back a tenant that has been deleted during its plan.
+            long? locked =
+                version == 1
+                    ? await TenantTable.CreateAndLockAsync(transaction, deployment.Tenant)
+                    : await TenantTable.LockAsync(transaction, deployment.Tenant);
+            if (locked is not { } tenant)
+                return false;
             if (version == 1 && await DeploymentNames.IsTakenAsync(transaction, tenant, name))
                 return false;
             SqlText versions = $"FROM iridium_deployment WHERE tenant = {tenant} AND name = {name}";
@@ -54,6 +62,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
             SqlText insert = $"{Insert(tenant, deployment, import)} WHERE {followsLatest}";
             if (await transaction.ExecuteAsync(insert) == 0)
                 return false;
+            RecipeTable.ForgetEarlierOffers(transaction, tenant, name);
             await ScheduleTable.AlignAsync(transaction, tenant, name, deployment.DeployedAt);
             VersionPruning.Schedule(transaction, tenant, deployment, options.KeptVersions);
             Revisions.Advance(transaction, deployment.Tenant);
@@ -74,6 +83,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
             ("handlers", version.Handlers),
             ("schedules", version.Schedules),
             ("occurs_at", ScheduleState.Parse(version.Schedules).Min(schedule => schedule.Next)),
+            ("recipe_offer", version.RecipeVersion > 0 ? (long?)version.RecipeVersion : null),
             ("canary_percent", version.Canary?.Percent ?? 0),
             ("stable_version", version.Canary?.StableVersion ?? 0),
         ];
@@ -202,6 +212,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
                 : null,
             State = DeploymentStates.Read(row),
             Schedules = row.TextOrNull("schedules"),
+            RecipeProblem = row.DecodedOrNull("recipe_problem"),
             IsSuspended = row.LongOrNull("pause") is not null,
         };
 }

@@ -6,6 +6,15 @@ namespace Iridium.Actors.Store;
 /// <summary>A row of the job table.</summary>
 internal sealed record JobRecord(long Id, JobDescription Description)
 {
+    /// <summary>The tenant of a rollout. It is not a valid name.</summary>
+    public const string AllTenants = "*";
+
+    /// <summary>What distinguishes the job from others of its action and deployment.</summary>
+    public string Goal { get; init; } = "";
+
+    /// <summary>What a rollout deploys.</summary>
+    public RecipeVersion Recipe => RecipeVersion.Parse(Goal);
+
     /// <summary>The row id of the tenant that a deletion removes from. Its name may belong to a successor.</summary>
     public long TenantId { get; init; }
 
@@ -18,8 +27,8 @@ internal sealed record JobRecord(long Id, JobDescription Description)
     public string? After { get; init; }
 
     /// <summary>
-    /// The instances that the next step of an upgrade acts on. They are recorded first, because after a crash the
-    /// catalog no longer shows which programs the job has changed.
+    /// The instances that the next step of an upgrade acts on, or the tenants for that of a rollout. They are recorded
+    /// first, because after a crash the store no longer shows which of them the job has changed.
     /// </summary>
     public ImmutableArray<long> Selected { get; init; } = [];
 
@@ -27,8 +36,9 @@ internal sealed record JobRecord(long Id, JobDescription Description)
 
     public bool IsBatch => Batch.Actions.Contains(Description.Action);
 
-    /// <summary>The tenant that sees the job; null for the deletion of a tenant, which only operators see.</summary>
-    public string? Owner => Description.Action == JobAction.DeleteTenant ? null : Description.Tenant;
+    /// <summary>The tenant that sees the job; null for a job that only operators see.</summary>
+    public string? Owner =>
+        Description.Action is JobAction.DeleteTenant or JobAction.RollOut ? null : Description.Tenant;
 
     /// <summary>Returns a running job.</summary>
     /// <param name="id">From <see cref="NodeEnvironment.NewAscendingId"/>.</param>

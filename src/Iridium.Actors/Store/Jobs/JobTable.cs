@@ -24,14 +24,18 @@ internal sealed class JobTable(SqlDatabase database)
     /// <summary>What <see cref="Read"/> needs.</summary>
     public static readonly SqlText Columns = $"""
         id, kind, tenant, deployment, status, total, succeeded, failed, skipped, rate, created_at, ended_at, error,
-        cancelled_events, filter_text, function, tenant_id, step, after_name, selected
+        cancelled_events, filter_text, function, tenant_id, step, after_name, selected, goal
         """;
 
     private static readonly SqlText Select = $"SELECT {Columns} FROM iridium_job";
 
     /// <summary>Returns the condition that a job has a <see cref="JobRecord.Owner"/>.</summary>
     public static SqlText IsOwnedBy(string? owner) =>
-        SqlText.If(owner is null, $"kind = 'delete_tenant'", $"tenant = {owner} AND kind <> 'delete_tenant'");
+        SqlText.If(
+            owner is null,
+            $"kind IN ('delete_tenant', 'roll_out')",
+            $"tenant = {owner} AND kind <> 'delete_tenant'"
+        );
 
     public Task<JobRecord?> FindAsync(long id) => database.FindAsync($"{Select} WHERE id = {id} AND {IsKept}", Read);
 
@@ -254,8 +258,11 @@ internal sealed class JobTable(SqlDatabase database)
             Filter = row.DecodedOrNull("filter_text"),
             Function = row.DecodedOrNull("function"),
         };
+        if (description.Action == JobAction.RollOut)
+            description = description with { RecipeVersion = RecipeVersion.Parse(row.Text("goal")).Version };
         return new JobRecord(id, JobRecord.Judge(description))
         {
+            Goal = row.Text("goal"),
             TenantId = row.LongOrNull("tenant_id") ?? 0,
             Step = row.Long("step"),
             After = row.TextOrNull("after_name"),

@@ -36,6 +36,9 @@ internal sealed class LeaseTable(SqlDatabase database)
         set => Volatile.Write(ref field, value);
     }
 
+    /// <summary>The recipes of this node's application. Set them before the node registers.</summary>
+    public IReadOnlyList<RecipeVersion> Recipes { get; set; } = [];
+
     /// <summary>Lists the nodes that host programs, and those that are still joining.</summary>
     public static ValueTask<List<RegisteredNode>> DescribeAsync(SqlTransaction transaction) =>
         transaction.QueryAsync(
@@ -220,13 +223,15 @@ internal sealed class LeaseTable(SqlDatabase database)
         return table;
     }
 
-    private static void Register(SqlTransaction transaction, NodeRecord node) =>
+    private void Register(SqlTransaction transaction, NodeRecord node) =>
         transaction.Add(
             $"""
             INSERT INTO iridium_node
-                (id, alias, address, uid, iridium_version, host_functions, registered_at, renewed_at, is_revoked)
+                (id, alias, address, uid, iridium_version, host_functions, recipes, registered_at, renewed_at,
+                    is_revoked)
             VALUES ({node.Id}, {node.Alias}, {node.Member.Address}, NULLIF({node.Member.Uid}, 0), {Release},
-                {string.Join(' ', node.HostFunctions)}, {Db.Now}, {Db.Now}, TRUE) ON CONFLICT (id) DO NOTHING
+                {string.Join(' ', node.HostFunctions)}, {string.Join('/', Recipes)}, {Db.Now}, {Db.Now}, TRUE)
+            ON CONFLICT (id) DO NOTHING
             """
         );
 
@@ -243,7 +248,7 @@ internal sealed class LeaseTable(SqlDatabase database)
         );
     }
 
-    private static SqlStatement Write(SqlTransaction transaction, Verdict verdict)
+    private SqlStatement Write(SqlTransaction transaction, Verdict verdict)
     {
         NodeRecord node = verdict.Node;
         if (verdict is Verdict.Revoke revocation)

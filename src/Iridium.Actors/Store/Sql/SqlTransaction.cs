@@ -120,6 +120,9 @@ internal enum AdvisoryLock
 
     /// <summary>The numbers of deletions.</summary>
     Deletions = 5,
+
+    /// <summary>The start and the cancellation of rollouts, which have no tenant to lock.</summary>
+    Recipes = 6,
 }
 
 /// <summary>A statement and, once it has run, its result.</summary>

@@ -92,7 +92,7 @@ internal sealed partial record StoreTable(string Name, string Size)
             ExpiresAt = "purge_at",
         },
         new("iridium_blob_hold", "250 + 2 * #holder") { Kind = StorageKind.Code },
-        new("iridium_deployment", "400 + 2 * #name + #handlers + #schedules")
+        new("iridium_deployment", "400 + 2 * #name + #handlers + #schedules + #recipe_problem")
         {
             Kind = StorageKind.Code,
             Deployment = "@name",

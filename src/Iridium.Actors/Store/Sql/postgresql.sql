@@ -53,6 +53,7 @@ CREATE TABLE iridium_node (
     applied_revision BIGINT,                -- It obeys every pause up to this revision of the store.
     iridium_version TEXT NOT NULL,
     host_functions TEXT NOT NULL,
+    recipes TEXT NOT NULL DEFAULT '',       -- Those of its application, each as NAME=VERSION, with slashes between.
     PRIMARY KEY (id)
 );
 
@@ -230,8 +231,13 @@ CREATE TABLE iridium_deployment (
     handlers TEXT,                          -- Null unless it has any, or its instances expire.
     schedules TEXT,                         -- In the latest version: how far each schedule has come, as JSON.
     occurs_at TIMESTAMPTZ,                  -- When to try them next, on the programs' clock; null during a pause.
+    recipe_offer BIGINT,                    -- In the latest version of a recipe's deployment: the recipe's version
+                                            -- that it has, or that a rollout has failed to give it.
+    recipe_problem BYTEA,                   -- Why that rollout has failed.
     PRIMARY KEY (tenant, name, version)
 );
+-- The tenants that have an earlier version of a recipe.
+CREATE INDEX iridium_deployment_recipe ON iridium_deployment (name, recipe_offer) WHERE recipe_offer IS NOT NULL;
 -- The deployments whose schedules are due.
 CREATE INDEX iridium_deployment_occurs ON iridium_deployment (occurs_at, tenant, name) WHERE occurs_at IS NOT NULL;
 -- The old versions to check.
@@ -536,9 +542,9 @@ CREATE INDEX iridium_failure_count_age ON iridium_failure_count (minutes, ends_a
 -- Jobs
 -- ============================================================
 
--- Work on many programs: upgrades, deletions and batches.
+-- Work on many programs: upgrades, deletions, batches, and rollouts of recipes.
 CREATE TABLE iridium_job (
-    tenant TEXT COLLATE "C" NOT NULL,       -- A name, because the deletion of a tenant outlives it.
+    tenant TEXT COLLATE "C" NOT NULL,       -- A name, because the deletion of a tenant outlives it; * for a rollout.
     id BIGINT NOT NULL UNIQUE,
     tenant_id BIGINT,                       -- The tenant whose rows a deletion or a batch changes.
     kind TEXT NOT NULL,
@@ -559,13 +565,13 @@ CREATE TABLE iridium_job (
     ended_at TIMESTAMPTZ,
     error TEXT,
     after_name TEXT,                        -- How far it has read the catalog.
-    selected TEXT NOT NULL DEFAULT '',      -- The instances for an upgrade's next step.
+    selected TEXT NOT NULL DEFAULT '',      -- The instances, or a rollout's tenants, for its next step.
     filter_text BYTEA,
     function BYTEA,
     definition BYTEA,
     PRIMARY KEY (tenant, id),
     CHECK (kind IN ('upgrade', 'delete_deployment', 'delete_tenant', 'call', 'retry', 'dismiss',
-        'cancel', 'resume', 'terminate', 'delete', 'redeliver')),
+        'cancel', 'resume', 'terminate', 'delete', 'redeliver', 'roll_out')),
     CHECK (status IN ('running', 'completed', 'failed', 'cancelled'))
 );
 -- The jobs that run, and those to remove.

@@ -244,6 +244,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
                 transaction.Add(DeploymentTable.Insert(TenantId, added, $"{Id}"));
                 inserted++;
             }
+            RecipeTable.ForgetEarlierOffers(transaction, TenantId, deployment.Key);
         }
         return (inserted, joined);
     }

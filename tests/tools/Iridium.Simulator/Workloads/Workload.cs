@@ -61,9 +61,10 @@ internal abstract partial class Workload(Simulation world, Clients clients)
             new LinkWorkload(world, clients),
             new ScheduleWorkload(world, clients),
         ];
+        Workload[] recipes = world.HasRecipes ? [new RecipeWorkload(world, clients)] : [];
         if (world.Focus.Workloads is [_, ..] named)
-            return Array.FindAll(all, one => named.Contains(NameOf(one.GetType())));
-        Workload[] chosen = [.. all.Where(one => world.Random.Chance(one.Share))];
+            return [.. all.Where(one => named.Contains(NameOf(one.GetType()))), .. recipes];
+        Workload[] chosen = [.. all.Where(one => world.Random.Chance(one.Share)), .. recipes];
         return chosen.Length > 0 ? chosen : all[..1];
     }
 

@@ -48,7 +48,7 @@ internal sealed class SimulatedNode : ILogger
         Process = new SimulatedProcess(world.Timeline, world.Random);
         _system = SimulatedActorSystem.Create(_name, Process, world.MailboxDelay);
         _system.EventStream.Subscribe(new CallbackRef("errors", OnActorError), typeof(Error));
-        _provider = BuildServices();
+        _provider = BuildServices(life);
         var context = _provider.GetRequiredService<ClientContext>();
         context.NotebookCode.Compiler = context.NotebookCode.Compiler with { Kind = IsolationKind.Dedicated };
         var self = new Peer(new NodeProfile(Id, alias, SimulatedHost.FunctionNames), Address, ActorRefs.Nobody)
@@ -224,7 +224,7 @@ internal sealed class SimulatedNode : ILogger
             ? _hasInjectedBug && failure.Message.EndsWith("the step that is in flight.", StringComparison.Ordinal)
             : failure?.Message == InjectedBug;
 
-    private IServiceProvider BuildServices()
+    private IServiceProvider BuildServices(int life)
     {
         var environment = new SeededEnvironment(Process, new Random(_world.Random.Next()));
         IridiumOptions options = _world.Settings.OptionsFor(Alias);
@@ -241,11 +241,13 @@ internal sealed class SimulatedNode : ILogger
         );
         var database = _world.Store.Connect(this, environment, _world.Settings.CommitLanes);
         services.AddSingleton(new ConfiguredStore(new ProgramStore(database, options.Store, this)));
-        services
+        IIridiumBuilder iridium = services
             .AddIridium()
             .AddRateLimit("crm", Crm.Limit)
             .AddHostFunctions(functions => _world.Host.AddTo(functions, this))
             .AddHostFunctions(functions => Workloads.ReleaseWorkload.AddTo(functions, this));
+        if (_world.HasRecipes)
+            Workloads.RecipeWorkload.AddTo(iridium, Alias, life);
         services.AddSingleton<INotebookToolProvider>(_world.Host);
         // The first node usually coordinates, and has no handler. Of the others, one can stay without the store.
         if (Alias != "node1" || _world.Settings.Nodes < 3)
