@@ -2,5 +2,5 @@
 public interface IMessageSender
 {
     /// <summary>Sends a message. A call can be repeated after a crash, and then has the same key.</summary>
-    Task SendAsync(string buyer, string text, string idempotencyKey);
+    Task SendAsync(string recipient, string text, string idempotencyKey);
 }

@@ -2,6 +2,7 @@ using Akka.Hosting;
 using Iridium.Actors;
 using Iridium.AspNetCore;
 using Iridium.Dashboard;
+using Iridium.Palladium;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddSingleton<IMessageSender, LogMessageSender>();
@@ -9,35 +10,51 @@ builder
     .Services.AddIridium()
     .UseSqlite(Path.Combine(builder.Environment.ContentRootPath, "iridium.db"))
     .AddEvent<OrderPlaced>("order.placed")
-    .AddHostModule<Buyers>("buyers");
+    .AddHostModule<Buyers>("buyers")
+    .AddHostModule<Owner>("owner")
+    // When you change a script, raise its version. The shops that have installed it then get the new code.
+    .AddRecipe("rules", version: 1, ReadScript("rules.py"))
+    .AddRecipe("digest", version: 1, ReadScript("digest.py"))
+    .AddHealthEventHandler<FailureMail>();
 builder.Services.AddAkka("app", akka =>
     akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory()).WithIridium()
 );
 
-// Hosted services start in order, so this one must follow AddAkka, which starts Iridium.
-builder.Services.AddHostedService<ScriptDeployer>();
-
-await using var app = builder.Build();
+var app = builder.Build();
 
 // Both serve only requests from this machine. Before you put the application behind a proxy, add your login, and call
 // RequireAuthorization() on both.
 app.MapIridiumApi("/iridium");
 app.MapIridiumDashboard("/dashboard");
-
 app.MapGet("/", () => Results.Redirect("/dashboard"));
-app.MapPost("/orders/{buyer:alpha:maxlength(64)}/{item}", async (string buyer, string item, IIridiumClient iridium) =>
+
+// Each shop is a tenant, with its own automations.
+RouteGroupBuilder shops = app.MapGroup("/shops/{shop:alpha:maxlength(64)}");
+shops.MapPut("/", async (string shop, IIridiumAdmin iridium) =>
 {
-    // This returns when the event is stored. With iridium.ForTenant(name), each of your customers has its own scripts.
-    await iridium.PublishAsync(new IridiumEvent("order.placed", new OrderPlaced(item)) { Subject = buyer });
-    return Results.Accepted();
+    // A new shop starts with one recipe, and can turn on the others in the dashboard.
+    if (await iridium.ForTenant(shop).GetDeploymentAsync("rules") is null)
+        await iridium.ForTenant(shop).InstallRecipeAsync("rules");
 });
 
-try
+RouteGroupBuilder buyers = shops.MapGroup("/buyers/{buyer:alpha:maxlength(64)}");
+buyers.MapPost(
+    "/orders/{item}",
+    (string shop, string buyer, string item, IIridiumClient iridium) =>
+        // This returns when the event is stored. Its receipt names the automations that get it.
+        iridium
+            .ForTenant(shop)
+            .PublishAsync(new IridiumEvent("order.placed", new OrderPlaced(item)) { Subject = buyer })
+);
+buyers.MapDelete("/", (string shop, string buyer, IIridiumAdmin iridium) =>
+    iridium.ForTenant(shop).EraseSubjectAsync(buyer)
+);
+
+app.Run();
+
+// This includes the modules and packages that the script imports from its folder. Name other files in Data.
+static ProgramSource ReadScript(string file)
 {
-    await app.StartAsync();
+    string path = Path.Combine(AppContext.BaseDirectory, "Scripts", file);
+    return new(File.ReadAllText(path), file) { Files = new PythonDependencies { Data = [] }.Collect(path) };
 }
-catch (OperationCanceledException) when (app.Lifetime.ApplicationStopping.IsCancellationRequested)
-{
-    // Ctrl+C or SIGTERM during a deploy would crash app.Run(). The next start deploys again.
-}
-await app.WaitForShutdownAsync();

@@ -53,6 +53,49 @@ public sealed class HelpdeskTests(HelpdeskApplication application) : IClassFixtu
     // end-snippet
 
     [Fact]
+    public async Task A_company_turns_on_the_digest_and_changes_a_setting()
+    {
+        using HttpClient company = await SignInAsync("digested");
+        (await company.PostAsJsonAsync("/iridium/recipes/digest/install", new { })).EnsureSuccessStatusCode();
+        var settings = new Dictionary<string, object> { ["HOURS"] = 2, ["GREETS"] = false };
+        (await company.PutAsJsonAsync("/iridium/deployments/rules/settings", settings)).EnsureSuccessStatusCode();
+        string id = await OpenAsync(company, "Ada", "Help");
+
+        await application.Clock.AdvanceAsync(TimeSpan.FromDays(1));
+
+        Assert.True(await ListAsync(company) is [{ IsEscalated: true, Comments: [] }]);
+        Assert.Equal([$"Tickets without an answer: {id}"], MailsTo("digested"));
+    }
+
+    [Fact]
+    public async Task A_company_gets_one_mail_when_its_automation_starts_to_fail()
+    {
+        using HttpClient company = await SignInAsync("failing");
+        await DeployAsync(company, "import iridium\n@iridium.on('ticket.created')\ndef greet(event): 1 / 0");
+        await OpenAsync(company, "Ada", "Help");
+        await OpenAsync(company, "Grace", "Help");
+
+        await application.Clock.AdvanceAsync(TimeSpan.Zero);
+
+        Assert.Equal(["The automation rules is failing."], MailsTo("failing"));
+    }
+
+    [Fact]
+    public async Task An_erased_ticket_leaves_no_event_and_no_run()
+    {
+        using HttpClient company = await SignInAsync("forgetful");
+        string id = await OpenAsync(company, "Ada", "Help");
+        await application.Clock.AdvanceAsync(TimeSpan.Zero);
+        Assert.Contains(id, await company.GetStringAsync("/iridium/runs"));
+
+        (await company.DeleteAsync($"/tickets/{id}")).EnsureSuccessStatusCode();
+
+        Assert.Empty(await ListAsync(company));
+        Assert.DoesNotContain(id, await company.GetStringAsync("/iridium/events"));
+        Assert.DoesNotContain(id, await company.GetStringAsync("/iridium/runs"));
+    }
+
+    [Fact]
     public async Task A_company_reaches_only_its_own_tickets_and_automations()
     {
         using HttpClient first = await SignInAsync("first"),
@@ -121,6 +164,9 @@ public sealed class HelpdeskTests(HelpdeskApplication application) : IClassFixtu
         ICollection<CrmNote> notes = application.Services.GetRequiredService<CrmServer>().Notes;
         Assert.Equal(note, notes.SingleOrDefault(one => one.Company == example)?.Text);
     }
+
+    private IEnumerable<string> MailsTo(string company) =>
+        application.Services.GetRequiredService<MailServer>().SentTo(company);
 
     private async Task<HttpClient> SignInAsync(string company)
     {

@@ -15,7 +15,7 @@ builder.Services.AddDbContext<HelpdeskDb>(db =>
     else
         db.UseNpgsql(postgres, npgsql => npgsql.EnableRetryOnFailure());
 });
-builder.Services.AddSingleton<CrmServer>().AddValidation();
+builder.Services.AddSingleton<CrmServer>().AddSingleton<MailServer>().AddValidation();
 
 // begin-snippet: helpdesk-schemes
 builder.Services.AddAuthorization().AddAuthentication("Cookies").AddCookie().AddIridiumTokens();
@@ -30,7 +30,11 @@ builder
     .UseOutbox<HelpdeskDb>()
     .AddHostModule<Tickets>("tickets")
     .AddHostModule<Crm>("crm", _ => new() { RateLimit = "crm", Retry = new() })
+    .AddHostModule<Mail>("mail")
     .AddRateLimit("crm", new() { PerSecond = 50, Concurrency = 10 })
+    .AddRecipe("rules", version: 1, ReadScript("rules.py"), expireAfter: TimeSpan.FromDays(30))
+    .AddRecipe("digest", version: 1, ReadScript("digest.py"))
+    .AddHealthEventHandler<FailureMail>()
     .UseCluster(builder.Configuration["NodeAddress"] ?? "127.0.0.1");
 
 // end-snippet
@@ -61,12 +65,11 @@ app.MapIridiumDashboard("/automations", console).RequireAuthorization();
 // end-snippet
 
 // This stands in for your own login: it asks for no password. Each company is a tenant.
-var standard = new ProgramSource(File.ReadAllText($"{AppContext.BaseDirectory}Scripts/rules.py"), "rules.py");
 app.MapPost("/sign-in/{company:regex(^[a-zA-Z0-9-]+$):maxlength(64)}", async (string company, IIridiumAdmin iridium) =>
 {
     IIridiumAdmin tenant = iridium.ForTenant(company);
     if (await tenant.GetDeploymentAsync("rules") is null)
-        await tenant.DeployAsync("rules", standard, new() { ExpireAfter = TimeSpan.FromDays(30) });
+        await tenant.InstallRecipeAsync("rules");
     // begin-snippet: helpdesk-claims
     Claim[] claims =
     [
@@ -83,3 +86,5 @@ app.MapPost("/sign-in/{company:regex(^[a-zA-Z0-9-]+$):maxlength(64)}", async (st
 await using (AsyncServiceScope scope = app.Services.CreateAsyncScope())
     await scope.ServiceProvider.GetRequiredService<HelpdeskDb>().Database.EnsureCreatedAsync();
 app.Run();
+
+static string ReadScript(string file) => File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Scripts", file));

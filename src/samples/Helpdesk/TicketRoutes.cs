@@ -20,6 +20,7 @@ public static class TicketRoutes
         RouteGroupBuilder tickets = app.MapGroup("/tickets").RequireAuthorization();
         tickets.MapGet("/", (ClaimsPrincipal user, HelpdeskDb db) => db.TicketsOf(user.Company()).ToListAsync());
         tickets.MapPost("/", CreateAsync);
+        tickets.MapDelete("/{id:regex(^[0-9a-f]+$):length(12)}", EraseAsync);
         tickets.MapPost("/{id}/answers", AnswerAsync);
         tickets.MapGet("/{id}/status-link", LinkToStatusAsync);
     }
@@ -53,6 +54,16 @@ public static class TicketRoutes
         db.Publish(ticket.Company, answer, subject: ticket.Id);
         await db.SaveChangesAsync();
         return Results.Ok(ticket);
+    }
+
+    /// <summary>
+    /// Removes a ticket, and all that its automations know about it. A failed request can be repeated.
+    /// </summary>
+    private static async Task EraseAsync(string id, ClaimsPrincipal user, HelpdeskDb db, IIridiumAdmin iridium)
+    {
+        db.RemoveRange(await db.TicketsOf(user.Company()).Where(ticket => ticket.Id == id).ToListAsync());
+        await db.SaveChangesAsync();
+        await iridium.ForTenant(user.Company()).EraseSubjectAsync(id);
     }
 
     /// <summary>Returns a URL at which the page follows a variable of the ticket's automation.</summary>

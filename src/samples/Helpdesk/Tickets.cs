@@ -24,6 +24,13 @@ public sealed class Tickets(HelpdeskDb db)
         await db.SaveChangesAsync();
     }
 
+    /// <summary>Returns the ids of the tickets that no agent has answered.</summary>
+    public Task<List<string>> ListUnansweredAsync(HostCallContext context) =>
+        db.TicketsOf(context.Tenant)
+            .Where(ticket => ticket.Comments.All(comment => comment.Author != "Agent"))
+            .Select(ticket => ticket.Id)
+            .ToListAsync();
+
     private async Task<Ticket> FindAsync(string company, string id) =>
         await db.TicketsOf(company).SingleOrDefaultAsync(ticket => ticket.Id == id)
         ?? throw new HostException($"there is no ticket {id}");

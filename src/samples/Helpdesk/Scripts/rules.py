@@ -1,19 +1,24 @@
-"""What happens to a ticket. Each company can change its own copy."""
+"""Greet and escalate.
+
+Thanks the customer, tells the CRM, and escalates a ticket that gets no answer in time.
+"""
 import asyncio
 
 from crm import add_note
 from host import TicketCreated
-from iridium import Event, on, until
+from iridium import Event, on, setting, until
 from tickets import add_comment, escalate
 
-DAY = 24 * 3600
+HOURS: int = setting(48, "Hours until a ticket without an answer is escalated")
+GREETS: bool = setting(True, "Thank the customer for a new ticket")
 
 status = "waiting for an answer"  # The ticket's page shows this.
 
 
 @on("ticket.created")
 def greet(event: Event[TicketCreated]):
-    add_comment(event.subject, f"Thank you, {event.data.customer}. We will answer within two days.")
+    if GREETS:
+        add_comment(event.subject, f"Thank you, {event.data.customer}. We will answer within {HOURS} hours.")
 
 
 @on("ticket.created")
@@ -25,7 +30,7 @@ def tell_crm(event: Event[TicketCreated]):
 async def escalate_if_unanswered(event):
     global status
     try:
-        async with asyncio.timeout(2 * DAY):
+        async with asyncio.timeout(HOURS * 3600):
             await until(lambda: status == "answered")
     except TimeoutError:
         escalate(event.subject)
