@@ -11,6 +11,9 @@ internal sealed class ApiAddress(NodeOptions options)
     private TaskCompletionSource<string?>? _server;
     private string _prefix = "/api";
 
+    /// <summary>The path under which this process serves the API; null if it does not.</summary>
+    public string? Prefix => _server is null ? null : _prefix;
+
     /// <summary>Announces that this process is going to serve the API. The first prefix counts.</summary>
     public void Expect(string prefix)
     {

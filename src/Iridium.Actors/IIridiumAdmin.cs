@@ -34,6 +34,37 @@ public interface IIridiumAdmin : IIridiumClient
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<IReadOnlyList<PythonModule>> GetStubsAsync(CancellationToken cancellationToken = default);
 
+    /// <summary>Lists the events that the application has declared, ordered by type. This does no I/O.</summary>
+    IReadOnlyList<EventDeclaration> ListEventTypes();
+
+    /// <summary>
+    /// Returns what the tenant's scripts may use. <see cref="Grants.HttpHosts"/> has the node's default filled in.
+    /// </summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task<Grants> GetGrantsAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>Lists the tenant's webhooks by name, with what has arrived.</summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task<IReadOnlyList<WebhookDescription>> ListWebhooksAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>Creates a webhook, or replaces its scheme and keys. It keeps its URL and its activity.</summary>
+    /// <param name="name">1 to 64 of <c>A-Z a-z 0-9 . _ -</c>.</param>
+    /// <param name="options">How its requests are verified.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="ArgumentException">An argument is invalid.</exception>
+    /// <exception cref="QuotaExceededException">The tenant has 100 webhooks, or stores too much.</exception>
+    Task<WebhookDescription> SetWebhookAsync(
+        string name,
+        WebhookOptions options,
+        CancellationToken cancellationToken = default
+    );
+
+    /// <summary>Deletes a webhook. Its URL then answers 404.</summary>
+    /// <param name="name">The webhook's name.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>Whether it existed.</returns>
+    Task<bool> DeleteWebhookAsync(string name, CancellationToken cancellationToken = default);
+
     /// <summary>
     /// Returns the current version of a deployment, or <see langword="null"/> if there is none of that name.
     /// </summary>
@@ -167,7 +198,7 @@ public interface IIridiumAdmin : IIridiumClient
         CancellationToken cancellationToken = default
     );
 
-    /// <summary>Lists the logged events with their data, the oldest first. Those that wait have a reason.</summary>
+    /// <summary>Lists the logged events with their data, by default the oldest first. Those that wait have a reason.</summary>
     /// <param name="query">Which to list; <see langword="null"/> for all of the tenant's.</param>
     /// <param name="cancellationToken">Cancels the enumeration.</param>
     IAsyncEnumerable<LoggedEvent> ListEventsAsync(
@@ -182,6 +213,16 @@ public interface IIridiumAdmin : IIridiumClient
         RunQuery? query = null,
         CancellationToken cancellationToken = default
     );
+
+    /// <summary>
+    /// Lists what a run has done, in order: its effects with their arguments, its waits, and the lines that it took. The
+    /// tenant's worker replays its history for this, which changes and sends nothing.
+    /// </summary>
+    /// <param name="run">Its <see cref="RunDescription.Number"/>. A retry continues the list of the failed run.</param>
+    /// <param name="cancellationToken">Cancels the replay.</param>
+    /// <returns>An empty list if the run has not started, or if its history is no longer kept.</returns>
+    /// <exception cref="CallNotFoundException">There is no such run.</exception>
+    Task<IReadOnlyList<RunStep>> ListRunStepsAsync(long run, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Removes a subject's events, their runs and instances, those instances' unnamed children, and the messages of

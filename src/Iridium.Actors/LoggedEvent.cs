@@ -66,8 +66,11 @@ public sealed record EventQuery
     /// <summary>The instance that gets it, such as <c>rules/ticket-7</c>.</summary>
     public string? Program { get; init; }
 
-    /// <summary>Only the events that follow the one with this <see cref="LoggedEvent.Number"/>.</summary>
+    /// <summary>Only the events that are listed after the one with this <see cref="LoggedEvent.Number"/>.</summary>
     public long After { get; init; }
+
+    /// <summary>Whether the list begins with the latest event. It cannot be combined with <see cref="Waiting"/>.</summary>
+    public bool NewestFirst { get; init; }
 
     /// <summary>Whether to leave <see cref="LoggedEvent.Data"/> unread.</summary>
     internal bool OmitsData { get; init; }

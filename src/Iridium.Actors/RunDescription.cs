@@ -39,8 +39,58 @@ public sealed record RunDescription
     /// <summary>Its error, what it waits for, or why it was skipped or cancelled.</summary>
     public string? Reason { get; init; }
 
+    /// <summary>The line of source at which it waits; <see langword="null"/> unless it waits in an <c>await</c>.</summary>
+    public string? WaitingLine { get; init; }
+
+    /// <summary>When its wait ends at the latest; <see langword="null"/> if it does not wait, or has no deadline.</summary>
+    public DateTimeOffset? WaitsUntil { get; init; }
+
     /// <summary>The traceback of its error, if it has one.</summary>
     public string? Traceback { get; init; }
+}
+
+/// <summary>One thing that a run has done. Its texts are shortened, and come from the tenant's code.</summary>
+public sealed record RunStep
+{
+    /// <summary>What kind of step it is.</summary>
+    public required RunStepKind Kind { get; init; }
+
+    /// <summary>A call with its arguments, such as <c>mail.send('ada', 7)</c>; a line of source; or printed text.</summary>
+    public required string Text { get; init; }
+
+    /// <summary>When it began; <see langword="null"/> for a line and for output.</summary>
+    public DateTimeOffset? Time { get; init; }
+
+    /// <summary>Whether it is a call or a wait that has not ended.</summary>
+    public bool IsPending { get; init; }
+
+    /// <summary>What a call has returned, as Python would print it; otherwise <see langword="null"/>.</summary>
+    public string? Result { get; init; }
+
+    /// <summary>The exception that a call has raised, which the script may have caught; otherwise <see langword="null"/>.</summary>
+    public string? Error { get; init; }
+
+    /// <summary>The place of a line; <see langword="null"/> for the other kinds.</summary>
+    public SourceLocation? Location { get; init; }
+}
+
+/// <summary>What a <see cref="RunStep"/> is.</summary>
+public enum RunStepKind
+{
+    /// <summary>A call that can change something outside: a host function, a request, an event or a message.</summary>
+    Effect = 0,
+
+    /// <summary>A call of a host function that is marked read-only.</summary>
+    Read = 1,
+
+    /// <summary>A sleep, or a wait for a condition.</summary>
+    Wait = 2,
+
+    /// <summary>A line of the script that the run has taken. The first 100 of its latest attempt are listed.</summary>
+    Line = 3,
+
+    /// <summary>What was printed from its start to its end, also by runs that share its variables. It comes last.</summary>
+    Output = 4,
 }
 
 /// <summary>Selects runs. Each property that is set must match.</summary>
@@ -48,6 +98,9 @@ public sealed record RunQuery
 {
     /// <summary>The deployment of the run's program.</summary>
     public string? Deployment { get; init; }
+
+    /// <summary>The name of its program, such as <c>rules/ticket-7</c>.</summary>
+    public string? Program { get; init; }
 
     /// <summary>The subject of its event.</summary>
     public string? Subject { get; init; }

@@ -52,6 +52,10 @@ public static class IridiumAuthorization
     /// </summary>
     public const string AuditCategory = Iridium.Actors.Diagnostics.AuditLog.Category;
 
+    /// <summary>Returns the role that a change of a deployment's state needs.</summary>
+    internal static IridiumRoles RoleFor(DeploymentState from, DeploymentState to) =>
+        from == DeploymentState.Disabled || to == DeploymentState.Disabled ? IridiumRoles.Deploy : IridiumRoles.Operate;
+
     /// <summary>Returns the role that may cancel a job or change its rate. For a batch, it may also start it.</summary>
     /// <param name="action">What the job does.</param>
     public static IridiumRoles RoleFor(JobAction action) =>

@@ -1,6 +1,10 @@
 namespace Iridium.Dashboard;
 
 /// <summary>The pages of a dashboard, each with the actions that belong to it.</summary>
+/// <remarks>
+/// The navigation of a user who is bound to a tenant has <see cref="Automations"/>, <see cref="Activity"/> and
+/// <see cref="Connections"/>. It has the operators' pages only if all three are left out.
+/// </remarks>
 [Flags]
 public enum DashboardPages
 {
@@ -42,6 +46,15 @@ public enum DashboardPages
 
     /// <summary>Webhooks, with their recent deliveries.</summary>
     Webhooks = 2048,
+
+    /// <summary>A customer's automations with their switches and settings, the recipes, and the editor.</summary>
+    Automations = 4096,
+
+    /// <summary>A customer's events with their runs and effects, and retrying, dismissing and redelivering.</summary>
+    Activity = 8192,
+
+    /// <summary>A customer's forms for secrets and webhooks, and the hosts that its scripts can reach.</summary>
+    Connections = 16384,
 
     /// <summary>All pages, including those that later releases add.</summary>
     All = -1,

@@ -11,7 +11,7 @@ namespace Iridium.Dashboard;
 /// <summary>Maps Iridium's dashboard.</summary>
 public static class IridiumDashboardExtensions
 {
-    private static readonly DashboardRoute[] Routes =
+    private static readonly DashboardRoute[] OfOperators =
     [
         Section("", Overview, "Overview", OverviewPage.RenderAsync),
         Section("runs", Runs, "Runs", RunsPage.RenderListAsync),
@@ -20,7 +20,10 @@ public static class IridiumDashboardExtensions
         Section("programs", Programs, "Programs", ProgramsPage.RenderAsync),
         Section("deployments", Deployments, "Deployments", DeploymentsPage.RenderListAsync),
         Section("webhooks", DashboardPages.Webhooks, "Webhooks", WebhooksPage.RenderAsync),
-        Section("pending", Pending, "Pending", PendingPage.RenderAsync, Read | Approve),
+        Section("pending", Pending, "Pending", PendingPage.RenderAsync, Read | Approve) with
+        {
+            Audience = Audience.Both,
+        },
         Section("jobs", Jobs, "Jobs", JobsPage.RenderListAsync),
         Section("notebooks", Notebooks, "Notebooks", NotebookPages.RenderListAsync),
         Section("tenant", Usage, "Usage", TenantPage.RenderAsync),
@@ -31,24 +34,15 @@ public static class IridiumDashboardExtensions
         Page("open-failures", Failures, FailuresPage.RenderOpenAsync),
         Page("batch", Jobs, BatchPage.RenderAsync, Operate),
         Page("job", Jobs, JobsPage.RenderAsync),
-        Page("variables", Programs | Debugger, VariablesView.RenderPartAsync),
-        Page("debug", Debugger, DebuggerPage.RenderAsync),
         Page("deployment", Deployments, DeploymentsPage.RenderAsync),
         Page("notebook", Notebooks, NotebookPages.RenderAsync),
-        Page("editor", Deployments, EditorPage.RenderAsync),
-        Form("complete", Pending, PendingPage.CompleteAsync, Approve),
-        Form("fail", Pending, PendingPage.FailAsync, Approve),
-        Form("discard", Events, EventsPage.DiscardAsync, Operate),
-        Form("call", Programs | Deployments, ProgramActions.CallAsync, Call),
-        Form("query", Programs, ProgramActions.QueryAsync, Read),
-        Form("input", Programs, ProgramActions.WriteInputAsync, Call),
+        Light(Form("call", Programs | Deployments, ProgramActions.CallAsync, Call)),
+        Light(Form("query", Programs, ProgramActions.QueryAsync, Read)),
+        Light(Form("input", Programs, ProgramActions.WriteInputAsync, Call)),
         Form("move", Programs, ProgramActions.MoveAsync, Admin) with
         {
             IsClusterWide = true,
         },
-        Form("try-retry", Programs | Runs, RetryActions.TryAsync, Operate),
-        Form("retry", Programs | Runs, RetryActions.RetryAsync, Operate),
-        Form("dismiss", Programs | Runs, ProgramActions.DismissAsync, Operate),
         Form("cancel", Programs, ProgramActions.CancelAsync, Call | Operate),
         Form("try-batch", Jobs, BatchPage.TryAsync, Operate),
         Form("start-batch", Jobs, BatchPage.StartAsync, Operate),
@@ -56,20 +50,63 @@ public static class IridiumDashboardExtensions
         Form("resume", Programs, ProgramActions.ResumeAsync, Operate),
         Form("terminate", Programs, ProgramActions.TerminateAsync, Admin),
         Form("delete", Programs, ProgramActions.DeleteAsync, Admin),
-        Form("check", Deployments, DraftActions.CheckAsync, Deploy),
-        Form("try", Deployments, DraftActions.TryAsync, Deploy),
-        Form("test", Deployments, DraftActions.TestAsync, Deploy),
         Form("restore", Programs, ProgramActions.RestoreAsync, Admin),
         Form("promote", Deployments, DeploymentsPage.PromoteAsync, Deploy),
-        Form("rollback-plan", Deployments, RollbackActions.PlanAsync, Deploy),
-        Form("rollback", Deployments, RollbackActions.RollBackAsync, Deploy),
-        Form("plan", Deployments, DraftActions.PlanAsync, Deploy),
-        Form("deploy", Deployments, DraftActions.DeployAsync, Deploy),
+    ];
+
+    private static readonly DashboardRoute[] OfCustomers =
+    [
+        Light(Section("automations", Automations, "Automations", AutomationsPage.RenderListAsync)),
+        Light(Section("activity", Activity, "Activity", ActivityPage.RenderAsync)),
+        Light(Section("connections", Connections, "Connections", ConnectionsPage.RenderAsync)),
+        Light(Page("automation", Automations, AutomationsPage.RenderAsync)),
+        Page("steps", Activity, RunView.RenderStepsAsync),
+        Page("refused", Activity, EventsPage.RenderRefusedAsync),
+        Page("event-data", Activity, ActivityPage.RenderDataAsync),
+        Form("try-switch", Automations, SwitchActions.AskAsync, Deploy | Operate),
+        Form("switch", Automations, SwitchActions.SwitchAsync, Deploy | Operate),
+        Form("try-settings", Automations, SettingsForm.TryAsync, Deploy),
+        Form("settings", Automations, SettingsForm.SaveAsync, Deploy),
+        Form("try-repair", Automations | Activity, RepairActions.AskAsync, Operate),
+        Form("repair", Automations | Activity, RepairActions.StartAsync, Operate),
+        Form("try-redeliver", Automations | Activity, RedeliveryActions.AskAsync, Operate),
+        Form("redeliver", Automations | Activity, RedeliveryActions.StartAsync, Operate),
+        Form("set-secret", Connections, ConnectionsPage.SetSecretAsync, Deploy),
+        Form("delete-secret", Connections, ConnectionsPage.DeleteSecretAsync, Deploy),
+        Form("set-webhook", Connections, WebhooksPage.SetAsync, Deploy),
+        Form("delete-webhook", Connections, WebhooksPage.DeleteAsync, Deploy),
+    ];
+
+    private static readonly DashboardRoute[] OfBoth =
+    [
+        Page("variables", Programs | Debugger, VariablesView.RenderPartAsync),
+        Page("debug", Debugger, DebuggerPage.RenderAsync),
+        Page("editor", Deployments | Automations, EditorPage.RenderAsync),
+        Form("complete", Pending, PendingPage.CompleteAsync, Approve),
+        Form("fail", Pending, PendingPage.FailAsync, Approve),
+        Form("discard", Events | Activity, EventsPage.DiscardAsync, Operate),
+        Form("try-retry", Programs | Runs | Activity, RetryActions.TryAsync, Operate),
+        Form("retry", Programs | Runs | Activity, RetryActions.RetryAsync, Operate),
+        Form("dismiss", Programs | Runs | Activity, ProgramActions.DismissAsync, Operate),
+        Form("check", Deployments | Automations, DraftActions.CheckAsync, Deploy),
+        Form("try", Deployments | Automations, DraftActions.TryAsync, Deploy),
+        Form("test", Deployments | Automations, DraftActions.TestAsync, Deploy),
+        Form("plan", Deployments | Automations, DraftActions.PlanAsync, Deploy),
+        Form("deploy", Deployments | Automations, DraftActions.DeployAsync, Deploy),
+        Form("rollback-plan", Deployments | Automations, RollbackActions.PlanAsync, Deploy),
+        Form("rollback", Deployments | Automations, RollbackActions.RollBackAsync, Deploy),
+    ];
+
+    private static readonly DashboardRoute[] Routes =
+    [
+        .. OfOperators,
+        .. OfCustomers.Select(route => route with { Audience = Audience.Customers }),
+        .. OfBoth.Select(route => route with { Audience = Audience.Both }),
     ];
 
     /// <summary>
-    /// Maps the pages for the cluster, programs, deployments and the debugger. It needs no middleware and no further
-    /// services.
+    /// Maps the operators' pages, and the three that a user who is bound to a tenant gets: Automations, Activity and
+    /// Connections. It needs no middleware and no further services.
     /// </summary>
     /// <remarks>
     /// Access follows the rules of <see cref="IridiumWebExtensions.MapIridiumApi"/>: until it is configured, only
@@ -124,6 +161,8 @@ public static class IridiumDashboardExtensions
         Renderer render,
         IridiumRoles role = Read
     ) => Page(path, pages, TenantPage.OfKnownTenant(render), role) with { Title = title };
+
+    private static DashboardRoute Light(DashboardRoute route) => route with { IsCostly = false };
 
     private static DashboardRoute Page(string path, DashboardPages pages, Renderer render, IridiumRoles role = Read) =>
         new(HttpMethods.Get, path, pages, render, role);

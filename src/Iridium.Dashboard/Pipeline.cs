@@ -28,11 +28,6 @@ internal sealed class Pipeline(IServiceProvider services, Site site)
             context.Response.Redirect($"./{path[(path.LastIndexOf('/') + 1)..]}/{request.QueryString}");
             return;
         }
-        if (route.Path.Length == 0 && site.Sections.First().Path is [_, ..] first)
-        {
-            context.Response.Redirect($"./{first}{request.QueryString}");
-            return;
-        }
         if (ForeignLink.NeedsConfirmation(request, site.Options))
         {
             // A browser discards a prefetched error, and loads the page when the user asks for it.
@@ -44,6 +39,16 @@ internal sealed class Pipeline(IServiceProvider services, Site site)
         try
         {
             IridiumCaller caller = await AuthorizeAsync(context, route);
+            if (route.Path.Length == 0 && site.HomeOf(caller) is { Path: [_, ..] } home)
+            {
+                if (home.Audience != Audience.Customers)
+                {
+                    context.Response.Redirect($"./{home.Path}{request.QueryString}");
+                    return;
+                }
+                // A product's frame loads this address each time, so the console saves it a redirect.
+                route = home;
+            }
             if (route.Path == "program" && request.Headers.Accept == "text/event-stream")
             {
                 await FollowAsync(context, caller);
@@ -54,7 +59,7 @@ internal sealed class Pipeline(IServiceProvider services, Site site)
                 route.IsClusterWide ? null : caller.Tenant,
                 _limits.MaxSourceBytes,
                 async () => await WriteAsync(context, route, await RenderAsync(context, route, caller)),
-                isCostly: !route.IsTraffic
+                route.IsCostly
             );
         }
         catch (Exception failure) when (StatusOf(failure) is { } status)

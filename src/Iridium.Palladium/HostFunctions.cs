@@ -179,6 +179,9 @@ public sealed class HostFunctions
 
     internal Type? DataTypeOf(string eventType) => _events.GetValueOrDefault(eventType);
 
+    /// <param name="function">Its qualified name, such as <c>billing.get_invoice</c>.</param>
+    internal bool IsReadOnly(string function) => _functions.GetValueOrDefault(function)?.Options?.IsReadOnly == true;
+
     internal HostFunctions Add(HostFunction function)
     {
         if (function.Options is { IsAtMostOnce: true, Retry: not null })
@@ -431,7 +434,7 @@ public sealed class HostFunctions
     /// <summary>Whether a module is one that only the library calls.</summary>
     internal static bool IsHidden(string module) => module is ToolsModule or HttpModule;
 
-    private static bool IsName(string text) =>
+    internal static bool IsName(string text) =>
         Words.Keyword(text) is null
         && text.Length > 0
         && !char.IsAsciiDigit(text[0])

@@ -81,6 +81,71 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         CancellationToken cancellationToken = default
     ) => Runs.DescribeAsync(query ?? new RunQuery(), cancellationToken);
 
+    public Task<IReadOnlyList<RunStep>> ListRunStepsAsync(long run, CancellationToken cancellationToken = default) =>
+        new RunStepReader(this).ReadAsync(run, cancellationToken);
+
+    public IReadOnlyList<EventDeclaration> ListEventTypes() => FirstScripts.Declare(context.Host);
+
+    public async Task<Grants> GetGrantsAsync(CancellationToken cancellationToken = default)
+    {
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        Grants grants = (await node.Tenants.GetAsync(tenant).ConfigureAwait(false)).Grants;
+        string[] defaults = context.Options.Modules.Http.AllowedHosts.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        return grants with { HttpHosts = grants.HttpHosts ?? defaults };
+    }
+
+    public async Task<IReadOnlyList<WebhookDescription>> ListWebhooksAsync(CancellationToken cancellationToken = default)
+    {
+        string? api = await context.Options.Node.Api.FindAsync(cancellationToken).ConfigureAwait(false);
+        return await ListWebhooksAsync(api, showsCredentials: true, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <param name="showsCredentials">Whether a webhook has its URL even if that is all that a sender needs.</param>
+    public async Task<IReadOnlyList<WebhookDescription>> ListWebhooksAsync(
+        string? api,
+        bool showsCredentials,
+        CancellationToken cancellationToken
+    ) =>
+        [
+            .. from one in await context.Webhooks.ListAsync(tenant, cancellationToken).ConfigureAwait(false)
+            let isShown = showsCredentials || one.Webhook.Scheme.Verify != "none"
+            select one.Webhook.Describe(isShown ? api : null, one.Activity),
+        ];
+
+    public async Task<WebhookDescription> SetWebhookAsync(
+        string name,
+        WebhookOptions options,
+        CancellationToken cancellationToken = default
+    )
+    {
+        string? api = await context.Options.Node.Api.FindAsync(cancellationToken).ConfigureAwait(false);
+        return await SetWebhookAsync(name, options, api, cancellationToken).ConfigureAwait(false);
+    }
+
+    public async Task<WebhookDescription> SetWebhookAsync(
+        string name,
+        WebhookOptions options,
+        string? api,
+        CancellationToken cancellationToken
+    )
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        var scheme = new WebhookScheme(
+            options.Verify,
+            options.Header,
+            options.Prefix,
+            options.Encoding,
+            options.Algorithm,
+            options.TimestampPrefix
+        );
+        var secrets = new WebhookSecrets(options.Keys ?? [], options.VerifyToken);
+        Webhook webhook = await context.Webhooks.SetAsync(tenant, name, scheme, secrets, cancellationToken).ConfigureAwait(false);
+        return webhook.Describe(api);
+    }
+
+    public Task<bool> DeleteWebhookAsync(string name, CancellationToken cancellationToken = default) =>
+        context.Webhooks.DeleteAsync(tenant, name, cancellationToken);
+
     public Task<long> EraseSubjectAsync(string subject, CancellationToken cancellationToken = default) =>
         context.Audit.RecordAsync(
             tenant,
@@ -177,18 +242,9 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
 
     private async Task<TenantConnections> ReadConnectionsAsync(CancellationToken cancellationToken)
     {
-        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
-        Grants grants = (await node.Tenants.GetAsync(tenant).ConfigureAwait(false)).Grants;
-        string[] defaults = context.Options.Modules.Http.AllowedHosts.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        Grants grants = await GetGrantsAsync(cancellationToken).ConfigureAwait(false);
         IReadOnlyList<SecretDescription> secrets = await Secrets.ListAsync(cancellationToken).ConfigureAwait(false);
-        return new(
-            tenant,
-            grants with
-            {
-                HttpHosts = grants.HttpHosts ?? defaults,
-            },
-            [.. secrets.Select(one => one.Name)]
-        );
+        return new(tenant, grants, [.. secrets.Select(one => one.Name)]);
     }
 
     public async Task<Deployment> DeployAsync(

@@ -149,21 +149,14 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
             );
     }
 
-    /// <summary>Lists the end of the log, the latest event first.</summary>
-    public Task<(string Id, string Type, string Subject)[]> ListLatestAsync(
-        int count,
-        CancellationToken cancellationToken
-    ) =>
-        context.UseStoreAsync(
-            store =>
-                new BacktestQueries(store.Database, tenant)
-                    .ReadBackwardAsync(new EventQuery(), cancellationToken)
-                    .Take(count)
-                    .Select(logged => (logged.Header.Id, logged.Header.Type, logged.Header.Subject))
-                    .ToArrayAsync(cancellationToken)
-                    .AsTask(),
-            cancellationToken
-        );
+    /// <summary>Returns the data of the event with a number; null if it has been removed, or is not JSON.</summary>
+    public async Task<JsonElement?> ReadDataAsync(long number, CancellationToken cancellationToken)
+    {
+        byte[]? whole = await context
+            .UseStoreAsync(store => new EventQueries(store.Database).ReadAsync(tenant, number), cancellationToken)
+            .ConfigureAwait(false);
+        return whole is null ? null : await DataOfAsync(whole, cancellationToken).ConfigureAwait(false);
+    }
 
     /// <inheritdoc cref="EventQueries.CountWaitingAsync"/>
     public Task<long> CountWaitingAsync(EventQuery query, CancellationToken cancellationToken) =>
@@ -236,6 +229,8 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
     public EventQuery Validate(EventQuery query)
     {
         ArgumentNullException.ThrowIfNull(query);
+        if (query is { Waiting: true, NewestFirst: true })
+            throw new ArgumentException("Waiting events are listed in their order. Leave out 'newestFirst'.");
         if (query.Id is not null)
             Names.ValidateNonEmpty(query.Id, nameof(query), "event's id");
         if (query.Subject is not null)

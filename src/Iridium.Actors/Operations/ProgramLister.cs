@@ -39,6 +39,9 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
     /// </summary>
     private static readonly TimeSpan BystanderTimeout = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>Whether a program's owner gets no more time than a bystander, so that a page need not wait for it.</summary>
+    public bool IsBrief { get; init; }
+
     public IAsyncEnumerable<ListedProgram> ListAsync(ProgramQuery query, CancellationToken cancellationToken) =>
         query.Status == ProgramStatus.Running ? ReadActiveAsync(query, cancellationToken)
         : NeedsNodes(query) ? ReadAsync(query, [ActiveRows(query), query], cancellationToken)
@@ -91,7 +94,7 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
         HashSet<long?> owners = [.. records.Select(record => record.State.Owner)];
         (Peer Node, IResponse? Response)[] responses = await context
             .BroadcastAsync(tenant, new Describe([.. records.Select(record => record.Id)]), cancellationToken, peer =>
-                owners.Contains(peer.Profile.Id) ? context.Options.Node.ListTimeout : BystanderTimeout
+                owners.Contains(peer.Profile.Id) && !IsBrief ? context.Options.Node.ListTimeout : BystanderTimeout
             )
             .ConfigureAwait(false);
         IEnumerable<ProgramDescription> reports =

@@ -108,6 +108,13 @@ internal sealed class RemoteHistory(
         }
     }
 
+    public ImmutableArray<TakenLine> ReadLines(
+        long run,
+        long start,
+        long? end,
+        CancellationToken cancellationToken = default
+    ) => Run<LinesRead>(new HistoryCommand.ReadLines(run, start, end), cancellationToken).Lines;
+
     private ProgramFrame WithSource(ProgramFrame frame, int source) =>
         frame with
         {

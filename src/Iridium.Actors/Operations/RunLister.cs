@@ -5,7 +5,11 @@ namespace Iridium.Actors.Operations;
 /// <summary>Lists the runs of one tenant. It activates and replays nothing.</summary>
 internal sealed class RunLister(string tenant, ClientContext context)
 {
-    public async Task<ListedRun[]> ListAsync(RunSelection query, CancellationToken cancellationToken)
+    /// <summary>Lists runs for a page. If a node does not answer at once, its runs do not say what they wait for.</summary>
+    public Task<ListedRun[]> ListAsync(RunSelection query, CancellationToken cancellationToken) =>
+        ListAsync(query, isBrief: true, cancellationToken);
+
+    private async Task<ListedRun[]> ListAsync(RunSelection query, bool isBrief, CancellationToken cancellationToken)
     {
         if (query.Deployment is not null)
             Names.ValidateDeployment(query.Deployment, nameof(query));
@@ -22,18 +26,28 @@ internal sealed class RunLister(string tenant, ClientContext context)
         }
         if (waiting.Count == 0)
             return [.. runs];
-        ProgramDescription[] programs = await new ProgramLister(tenant, context)
+        ProgramDescription[] programs = await new ProgramLister(tenant, context) { IsBrief = isBrief }
             .DescribeAsync(waiting, cancellationToken)
             .ConfigureAwait(false);
         return [.. runs.Select(one => WithWait(one, Array.Find(programs, program => program.Id.Name == one.Program)))];
     }
+
+    public async Task<ListedRun?> FindAsync(long number, CancellationToken cancellationToken)
+    {
+        ListedRun[] found = await ListAsync(new RunSelection(1) { From = number }, cancellationToken).ConfigureAwait(false);
+        return Array.Find(found, one => one.Number == number);
+    }
+
+    /// <inheritdoc cref="RunTable.CountOpenAsync"/>
+    public Task<IReadOnlyList<OpenRuns>> CountOpenAsync(CancellationToken cancellationToken) =>
+        context.UseStoreAsync(store => store.Runs.CountOpenAsync(tenant), cancellationToken);
 
     public IAsyncEnumerable<RunDescription> DescribeAsync(RunQuery query, CancellationToken cancellationToken)
     {
         if (query.Status is { } status && !Enum.IsDefined(status))
             throw new ArgumentOutOfRangeException(nameof(query), "The status is not defined.");
         var events = new EventQuery { Subject = query.Subject, Id = query.Event };
-        var selection = new RunSelection(ClientContext.Page, query.Deployment, Status: query.Status)
+        var selection = new RunSelection(ClientContext.Page, query.Deployment, query.Program, query.Status)
         {
             Events = query is { Subject: null, Event: null }
                 ? null
@@ -42,7 +56,7 @@ internal sealed class RunLister(string tenant, ClientContext context)
         return Paging.ReadAllAsync<ListedRun>(selection.Limit, ReadAfterAsync, cancellationToken).Select(Describe);
 
         async Task<IReadOnlyList<ListedRun>> ReadAfterAsync(ListedRun? last) =>
-            await ListAsync(selection with { From = (last?.Number ?? query.Before) - 1 }, cancellationToken)
+            await ListAsync(selection with { From = (last?.Number ?? query.Before) - 1 }, isBrief: false, cancellationToken)
                 .ConfigureAwait(false);
     }
 
@@ -53,7 +67,7 @@ internal sealed class RunLister(string tenant, ClientContext context)
         return new RunDescription
         {
             Number = listed.Number,
-            Deployment = listed.Program.Split('/')[0],
+            Deployment = listed.Deployment,
             Program = listed.Program,
             Function = run.Cause.Function,
             Status = run.Status,
@@ -64,6 +78,8 @@ internal sealed class RunLister(string tenant, ClientContext context)
             EndedAt = run.EndedAt,
             Result = hasSucceeded ? run.Outcome : null,
             Reason = hasSucceeded ? null : listed.WaitsFor ?? OrNull(run.Outcome),
+            WaitingLine = listed.WaitingLine,
+            WaitsUntil = listed.WaitsUntil,
             Traceback = OrNull(run.Traceback),
         };
 
@@ -83,6 +99,11 @@ internal sealed class RunLister(string tenant, ClientContext context)
         place = task is null ? place : $"For {task.WaitsFor}, at {task.File}:{task.Line}";
         if (program.Detail?.Split(ProgramLister.AwaitedLimit) is [_, .., var limit])
             place = $"{place ?? "Waiting"}; its instance waits for the rate limit {limit}";
-        return listed with { WaitsFor = place };
+        return listed with
+        {
+            WaitsFor = place,
+            WaitingLine = task?.Source.Trim(),
+            WaitsUntil = program.Tasks.IsEmpty ? program.NextWakeUp : task?.Until,
+        };
     }
 }

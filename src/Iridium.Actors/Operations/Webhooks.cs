@@ -12,6 +12,9 @@ namespace Iridium.Actors.Operations;
 /// <summary>A webhook. It is not a record, so that no <c>ToString</c> shows its keys.</summary>
 internal sealed class Webhook(StoredSecret stored)
 {
+    /// <summary>The route of the HTTP API that precedes <see cref="Path"/>.</summary>
+    public const string Inbox = "/hooks";
+
     public string Tenant => stored.Tenant;
 
     public string Name => stored.Name;
@@ -33,6 +36,22 @@ internal sealed class Webhook(StoredSecret stored)
 
     /// <summary>When its read began, on the clock of <see cref="Tenants.Tenant.AnnouncedAt"/>.</summary>
     public long ReadAt { get; init; }
+
+    /// <param name="api">The URL of the HTTP API; null if it is unknown.</param>
+    public WebhookDescription Describe(string? api, WebhookActivity? activity = null) =>
+        new()
+        {
+            Name = Name,
+            Url = api is null ? null : api + Inbox + Path,
+            Verify = Scheme.Verify,
+            Header = Scheme.Header,
+            Prefix = Scheme.Prefix,
+            Encoding = Scheme.Encoding,
+            Algorithm = Scheme.Algorithm,
+            TimestampPrefix = Scheme.TimestampPrefix,
+            UpdatedAt = UpdatedAt,
+            Activity = activity,
+        };
 }
 
 /// <summary>Manages the webhooks of all tenants, and turns their deliveries into events. It is thread-safe.</summary>
@@ -189,12 +208,19 @@ internal sealed class Webhooks(ClientContext context)
         Publication published = await node
             .Publisher.PublishAsync(webhook.Tenant, stored, cancellationToken)
             .ConfigureAwait(false);
-        Note(webhook, WebhookActivity.Of(new(Excerpt.Of(id, 80, "..."), now, body.Length, published.IsDuplicate)));
+        var delivery = new WebhookDelivery
+        {
+            Id = Excerpt.Of(id, 80, "..."),
+            Time = now,
+            Bytes = body.Length,
+            IsDuplicate = published.IsDuplicate,
+        };
+        Note(webhook, WebhookActivity.Of(delivery));
         return sender.Reply with { EventId = id };
     }
 
     public void NoteRejection(Webhook webhook, string reason) =>
-        Note(webhook, new WebhookActivity(0, 0, 1, Excerpt.Of(reason, 300, "..."), []));
+        Note(webhook, new WebhookActivity { Rejected = 1, LastRejection = Excerpt.Of(reason, 300, "...") });
 
     private async Task<SecretKeys> GetCipherAsync(NodeServices node, CancellationToken cancellationToken) =>
         new(context.Options.Secrets, await node.Links.GetKeyAsync(cancellationToken).ConfigureAwait(false));

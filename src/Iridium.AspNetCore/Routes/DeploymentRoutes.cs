@@ -90,6 +90,9 @@ internal static class DeploymentRoutes
                 .WithParameters(JobRoutes.Wait, JobRoutes.Rate)
                 .AsStartOfJob()
                 .Runs(DeleteAsync),
+            Get("getGrants", "/grants", IridiumRoles.Read | IridiumRoles.Deploy)
+                .WithSummary("Returns what the tenant's scripts may use, such as the hosts that they can reach.")
+                .Returns(request => request.Client.GetGrantsAsync(request.Cancellation)),
             Get("getStubs", "/stubs", IridiumRoles.Read | IridiumRoles.Deploy)
                 .WithSummary("Returns .pyi files of the modules that the tenant's programs can import.")
                 .Returns(async request => FilesOf(await request.Client.GetStubsAsync(request.Cancellation))),
@@ -128,8 +131,7 @@ internal static class DeploymentRoutes
 
         void Authorize(DeploymentState current)
         {
-            bool isOfDisabled = current == DeploymentState.Disabled || body.State == DeploymentState.Disabled;
-            IridiumRoles role = isOfDisabled ? IridiumRoles.Deploy : IridiumRoles.Operate;
+            IridiumRoles role = IridiumAuthorization.RoleFor(current, body.State);
             // Whoever has activated it can repeat that request.
             if (
                 !request.Caller.HasAny(role)

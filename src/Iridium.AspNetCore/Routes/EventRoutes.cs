@@ -30,6 +30,8 @@ internal static class EventRoutes
         "Only events that a handler has yet to get, once for each such handler."
     );
 
+    private static readonly ApiParameter NewestFirst = new("newestFirst", "boolean", "Begin with the latest event.");
+
     private static readonly ApiParameter Id = new("id", "string", "Only the event with this id.");
 
     private static readonly ApiParameter Deployment = new("deployment", "string", "Only those for this deployment.");
@@ -50,10 +52,13 @@ internal static class EventRoutes
                 .Writes<EventReceipt>(ReceiveAsync),
             Get("listEvents", "/events", IridiumRoles.Read)
                 .WithSummary(
-                    "Lists the logged events with their data, the oldest first. Those that wait have a reason."
+                    "Lists the logged events with their data, by default the oldest first. Those that wait have a reason."
                 )
-                .WithParameters(Subject, Type, Id, Since, Waiting, Deployment, Program, Page.After, Page.Limit)
+                .WithParameters(Subject, Type, Id, Since, Waiting, Deployment, Program, NewestFirst, Page.After, Page.Limit)
                 .Returns(ListAsync),
+            Get("listEventTypes", "/event-types", IridiumRoles.Read | IridiumRoles.Deploy)
+                .WithSummary("Lists the events that the application has declared, each with a first script.")
+                .ReturnsPageOfAll(request => request.Client.ListEventTypes().ToAsyncEnumerable(), declared => declared.Type),
             Delete("discardEvents", "/events", IridiumRoles.Operate)
                 .WithSummary("Cancels the runs of waiting events. It needs an id, a deployment or a program.")
                 .WithParameters(Id, Deployment, Program)
@@ -108,6 +113,7 @@ internal static class EventRoutes
             Type = request.Text(Type),
             Since = request.PastTime(Since),
             Waiting = request.Flag(Waiting),
+            NewestFirst = request.Flag(NewestFirst),
             After = request.Number(Page.After, 0, long.MaxValue) ?? 0,
         };
         return Page.TakeAsync(request, request.Client.ListEventsAsync(query, request.Cancellation), logged =>

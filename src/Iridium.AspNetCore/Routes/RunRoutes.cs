@@ -1,4 +1,6 @@
+using System.Globalization;
 using Iridium.AspNetCore.Http;
+using Iridium.AspNetCore.Responses;
 using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
@@ -19,6 +21,8 @@ internal static class RunRoutes
 
     private static readonly ApiParameter Deployment = new("deployment", "string", "Only runs of this deployment.");
 
+    private static readonly ApiParameter Program = new("program", "string", "Only runs of this instance.");
+
     private static readonly ApiParameter Subject = new("subject", "string", "Only runs of events with this subject.");
 
     private static readonly ApiParameter Event = new("event", "string", "Only runs of the event with this id.");
@@ -29,8 +33,12 @@ internal static class RunRoutes
         [
             Get("listRuns", "/runs", IridiumRoles.Read)
                 .WithSummary("Lists the runs of events, calls and timers, the newest first.")
-                .WithParameters(Deployment, Subject, Event, Status)
+                .WithParameters(Deployment, Program, Subject, Event, Status)
                 .ReturnsPage(ListAsync, run => $"{run.Number}"),
+            Get("listRunSteps", "/runs/{number}/steps", IridiumRoles.Read)
+                .WithSummary("Replays a run, and lists its effects, its waits, the lines that it took and its output.")
+                .AsCostly()
+                .Returns(ListStepsAsync),
             Post("redeliver", Redeliver, IridiumRoles.Operate)
                 .WithSummary("Starts a job that delivers the logged events that the deployment has missed.")
                 .WithStatus(StatusCodes.Status202Accepted)
@@ -47,6 +55,7 @@ internal static class RunRoutes
         var query = new RunQuery
         {
             Deployment = request.Text(Deployment),
+            Program = request.Text(Program),
             Subject = request.Text(Subject),
             Event = request.Text(Event),
             Status = request.Text(Status) is { } status ? ApiRequest.Choose(status, Status.Name, statuses) : null,
@@ -54,6 +63,11 @@ internal static class RunRoutes
         };
         return request.Client.ListRunsAsync(query, request.Cancellation);
     }
+
+    private static Task<IReadOnlyList<RunStep>> ListStepsAsync(ApiRequest request) =>
+        long.TryParse(request.Segment("number"), NumberStyles.None, CultureInfo.InvariantCulture, out long number)
+            ? request.Client.ListRunStepsAsync(number, request.Cancellation)
+            : throw ApiProblem.BadRequest("A run is named by its number, which GET /runs lists.");
 
     private static async Task<JobDescription> StartAsync(ApiRequest request, RedeliveryRequest body)
     {

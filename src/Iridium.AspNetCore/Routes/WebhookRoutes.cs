@@ -1,6 +1,4 @@
 using System.Text;
-using System.Text.Json.Serialization;
-using Iridium.Actors.Store;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
 using Iridium.Client.Http;
@@ -8,34 +6,12 @@ using static Iridium.AspNetCore.Http.ApiRoute;
 
 namespace Iridium.AspNetCore.Routes;
 
-/// <summary>The body that sets a webhook.</summary>
-internal sealed record WebhookRequest(string Verify, IReadOnlyList<string>? Keys = null, string? VerifyToken = null)
-    : WebhookScheme(Verify)
-{
-    /// <summary>Shows neither a key nor the token.</summary>
-    public override string ToString() => Verify;
-}
-
-/// <param name="Url">Null if it is all that a sender needs, and the caller may not deploy.</param>
-internal sealed record WebhookSummary(
-    string Name,
-    string? Url,
-    string Verify,
-    string? Header,
-    string? Prefix,
-    string? Encoding,
-    string? Algorithm,
-    string? TimestampPrefix,
-    DateTimeOffset UpdatedAt,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] WebhookActivity? Activity = null
-);
-
 /// <summary>Manages a tenant's webhooks, and receives their deliveries. No route returns a key.</summary>
 internal sealed class WebhookRoutes(IServiceProvider services)
 {
     private const string Named = "/webhooks/{name}";
 
-    private const string Inbox = "/hooks";
+    private const string Inbox = Webhook.Inbox;
 
     /// <summary>A webhook's definition holds only settings and keys. Deliveries have a separate limit.</summary>
     private const int MaxBodyBytes = 64 << 10;
@@ -54,7 +30,7 @@ internal sealed class WebhookRoutes(IServiceProvider services)
                 .Returns(DescribeAsync),
             Put("setWebhook", Named, IridiumRoles.Deploy)
                 .WithSummary("Creates a webhook, or replaces its scheme and keys without changing its URL.")
-                .Accepts<WebhookRequest>()
+                .Accepts<WebhookOptions>()
                 .Returns(SetAsync),
             Delete("deleteWebhook", Named, IridiumRoles.Deploy).WithSummary("Deletes a webhook.").Runs(DeleteAsync),
             (Get("confirmWebhook", $"{Inbox}/{{secret}}", IridiumRoles.None) with { Identify = IdentifyAsync })
@@ -64,14 +40,6 @@ internal sealed class WebhookRoutes(IServiceProvider services)
         ];
 
     private Webhooks Webhooks => field ??= services.GetRequiredService<IridiumClient>().Context.Webhooks;
-
-    private static WebhookSummary Summarize(ApiRequest request, string api, Webhook webhook)
-    {
-        (string verify, string? header, string? prefix, string? encoding, string? hash, string? time) = webhook.Scheme;
-        string? url =
-            verify != "none" || request.Caller.HasAny(IridiumRoles.Deploy) ? api + Inbox + webhook.Path : null;
-        return new(webhook.Name, url, verify, header, prefix, encoding, hash, time, webhook.UpdatedAt);
-    }
 
     private static ApiProblem Missing(ApiRequest request) =>
         ApiProblem.NotFound($"There is no webhook '{ApiRequest.Shorten(request.Segment("name"))}'.");
@@ -87,32 +55,28 @@ internal sealed class WebhookRoutes(IServiceProvider services)
             .WithStatus(StatusCodes.Status202Accepted)
             .Writes<Published>(ReceiveAsync);
 
-    private async IAsyncEnumerable<WebhookSummary> ListAsync(ApiRequest request)
+    private static async IAsyncEnumerable<WebhookDescription> ListAsync(ApiRequest request)
     {
         string api = await request.GetPublicUrlAsync();
-        foreach (var one in await Webhooks.ListAsync(request.Client.Tenant, request.Cancellation))
-            yield return Summarize(request, api, one.Webhook) with
-            {
-                Activity = one.Activity,
-            };
+        bool showsCredentials = request.Caller.HasAny(IridiumRoles.Deploy);
+        foreach (WebhookDescription one in await request.Client.ListWebhooksAsync(api, showsCredentials, request.Cancellation))
+            yield return one;
     }
 
-    private async Task<WebhookSummary> DescribeAsync(ApiRequest request) =>
+    private static async Task<WebhookDescription> DescribeAsync(ApiRequest request) =>
         await ListAsync(request).FirstOrDefaultAsync(one => one.Name == request.Segment("name"))
         ?? throw Missing(request);
 
-    private async Task<WebhookSummary> SetAsync(ApiRequest request)
+    private static async Task<WebhookDescription> SetAsync(ApiRequest request)
     {
-        WebhookRequest body = await request.ReadAsync<WebhookRequest>(MaxBodyBytes, "MaxWebhookBodyBytes");
-        (string tenant, string name) = (request.Client.Tenant, request.Segment("name"));
-        var secrets = new WebhookSecrets(body.Keys ?? [], body.VerifyToken);
-        Webhook webhook = await Webhooks.SetAsync(tenant, name, body, secrets, request.Cancellation);
-        return Summarize(request, await request.GetPublicUrlAsync(), webhook);
+        WebhookOptions body = await request.ReadAsync<WebhookOptions>(MaxBodyBytes, "MaxWebhookBodyBytes");
+        string api = await request.GetPublicUrlAsync();
+        return await request.Client.SetWebhookAsync(request.Segment("name"), body, api, request.Cancellation);
     }
 
-    private async Task DeleteAsync(ApiRequest request)
+    private static async Task DeleteAsync(ApiRequest request)
     {
-        if (!await Webhooks.DeleteAsync(request.Client.Tenant, request.Segment("name"), request.Cancellation))
+        if (!await request.Client.DeleteWebhookAsync(request.Segment("name"), request.Cancellation))
             throw Missing(request);
     }
 

@@ -41,7 +41,8 @@ const completion = (() => {
       const kind = keyword === 'class' ? 'Class' : keyword ? 'Function' : 'Variable';
       const definition = keyword
         ? readDefinition(text, code, match.index + whole.length, name, kind, !!indent)
-        : { name, kind, signature: text.slice(match.index, match.index + 100).split('\n')[0].trim(), members: new Map() };
+        : { name, kind, signature: text.slice(match.index, match.index + 100).split('\n')[0].trim(), members: new Map(),
+          documentation: /^.*\n\s*"""([^]*?)"""/.exec(text.slice(match.index, match.index + 2000))?.[1].replace(/\n +/g, '\n').trim() };
       (indent ? owner.members : found).set(name, definition);
       if (!indent) owner = kind === 'Class' ? definition : null;
     }
@@ -91,6 +92,27 @@ const completion = (() => {
     return [[start[1], { name: start[1], kind: 'Variable', signature: `${start[1]}: Event`, members }]];
   }
 
+  /** Returns the fields of a declared event's data. */
+  function fieldsOf(type, stubs) {
+    const [[, event]] = eventOf(`@on("${type}")\ndef handle(event`, stubs);
+    return [...event.members.get('data').members.values()].filter(member => member.kind === 'Variable' && !member.name.startsWith('_'));
+  }
+
+  /** Returns the functions that the product offers, each with its module. */
+  const functionsOf = files => [...files].filter(([path]) => path.endsWith('.pyi') && !path.startsWith('iridium')).flatMap(([path, text]) =>
+    [...definitionsOf(text).values()].filter(one => one.kind === 'Function' && !one.name.startsWith('_')).map(one => ({ ...one, module: moduleNameOf(path) })));
+
+  /** Returns the edits that import a name after the first imports of a file, or after its docstring; none if it has the name. */
+  function importOf(monaco, model, module, name) {
+    const text = model.getValue(), code = blank(text);
+    if (scopeOf(text, new Map()).has(name)) return [];
+    const edit = (offset, added) => [{ range: monaco.Range.fromPositions(model.getPositionAt(offset)), text: added }];
+    const [head] = /^(?:[ \n]*"[ \n]*\n)?(?:[ \n]*^(?:from +[\w.]+ +)?import +(?:\([^)]*\)|.*).*\n)*/m.exec(code);
+    const same = [...head.matchAll(/^from +([\w.]+) +import +\w[\w, ]*?(?= *$)/gm)].find(match => match[1] === module);
+    if (same) return edit(same.index + same[0].length, `, ${name}`);
+    return edit(head.trimEnd() === '"' || !head ? /^(?:\s*("""|''')[^]*?\1.*\n)?/.exec(text)[0].length : head.length, `from ${module} import ${name}\n`);
+  }
+
   /** The fields of the host's classes lead on to the classes that their hints name. */
   const memberOf = (outer, name) => {
     const member = outer?.members.get(name);
@@ -113,7 +135,10 @@ const completion = (() => {
     if (isAttribute) return exported(resolve(owner, scope));
     const begun = /\w*$/.exec(line)[0], words = (blank(text).match(/\b[A-Za-z_]\w*/g) ?? []).filter(word => word !== begun);
     const plain = (names, kind) => names.map(name => [name, { name, kind }]);
-    return [...new Map([...plain(words, 'Text'), ...plain(builtIns, 'Function'), ...plain(python.keywords, 'Keyword'), ...scope]).values()];
+    // A function that is offered with its module is imported when it is chosen.
+    const common = exported(moduleOf('iridium', files)).filter(one => ['on', 'setting'].includes(one.name)).map(one => ({ ...one, module: 'iridium' }));
+    const offered = [...functionsOf(files), ...common].filter(one => !scope.has(one.name));
+    return [...offered, ...new Map([...plain(words.filter(word => !offered.some(one => one.name === word)), 'Text'), ...plain(builtIns, 'Function'), ...plain(python.keywords, 'Keyword'), ...scope]).values()];
   }
 
   /** Returns the name of the innermost call that is open at the end of some code, and its arguments so far. */
@@ -145,8 +170,10 @@ const completion = (() => {
         const range = new monaco.Range(lineNumber, word.startColumn, lineNumber, word.endColumn);
         const candidates = candidatesFor(model.getValue(), model.getOffsetAt({ lineNumber, column }), filesOf());
         return {
-          suggestions: candidates.map(({ name, kind, signature, documentation }) =>
-            ({ label: name, insertText: name, kind: languages.CompletionItemKind[kind], detail: signature, documentation, range })),
+          suggestions: candidates.map(({ name, kind, signature, documentation, module }) => ({
+            label: name, insertText: name, kind: languages.CompletionItemKind[kind], detail: signature, documentation, range,
+            additionalTextEdits: module && importOf(monaco, model, module, name),
+          })),
         };
       },
     });
@@ -175,5 +202,5 @@ const completion = (() => {
     });
   }
 
-  return { register, definitionsOf };
+  return { register, fieldsOf, functionsOf, importOf };
 })();

@@ -84,18 +84,22 @@
     const address = new URL(response.headers.get('Content-Location') ?? url, location.href).href;
     if (address !== location.href) history[remember ? 'pushState' : 'replaceState'](null, '', address);
     morphElement(main(), page.querySelector('main'));
+    showChosenFields();
     if (reveal) revealLine();
     // A list that the user has paged through stays as it is.
-    await Promise.all([...document.querySelectorAll('details[open][data-source]')].filter(node => reveal || !node.paged).map(loadChildren));
+    await Promise.all([...document.querySelectorAll('details[open][data-source]')].filter(node => reveal || !(node.paged || 'once' in node.dataset)).map(loadChildren));
     continueSearch();
     await loadParts();
   }
 
-  /** Loads the parts of a page that can take long to count, one after another. */
+  /** Loads the parts of a page that can take long, one after another. One that takes a replay is loaded only once. */
   async function loadParts() {
     for (const part of document.querySelectorAll('[data-part]')) {
+      if (part.isTaken || !part.isConnected) continue;
+      part.isTaken = true;
       const { response, page } = await request(part.dataset.part);
       if (response?.ok) morph(part, page.body);
+      part.isTaken = !!response?.ok && 'once' in part.dataset;
     }
   }
 
@@ -209,8 +213,23 @@
       form.dispatchEvent(new Event('leave'));
       return location.assign(response.headers.get('Content-Location'));
     }
-    (form.dataset.target ? document.getElementById(form.dataset.target) : form.querySelector('.reply')).replaceChildren(...page.body.childNodes);
+    const name = button?.dataset.target ?? form.dataset.target;
+    const target = name ? document.getElementById(name) : form.querySelector('.reply'), sheet = target.closest('dialog');
+    if (!sheet) document.querySelector('.sheet').close();
+    target.replaceChildren(...page.body.childNodes);
+    if (sheet && !sheet.open) return sheet.showModal();
+    if (response.ok && 'reset' in form.dataset) form.reset();
+    // Good news goes by itself. A problem stays until it is clicked.
+    const done = target.querySelector('.toast > .good');
+    if (done) setTimeout(() => done.remove(), 8000);
     if (main().dataset.live === 'true') await show(location.href);
+  }
+
+  /** Shows the fields of a form that belong to what is chosen in it. */
+  function showChosenFields() {
+    for (const field of document.querySelectorAll('[data-for]')) {
+      field.hidden = !field.dataset.for.split(' ').includes(field.closest('form').querySelector('[data-choice]').value);
+    }
   }
 
   async function copy(button) {
@@ -280,6 +299,7 @@
   const filterSoon = debounce(filter, 150);
   document.addEventListener('input', ({ target }) => {
     if (target.list?.id === 'names') complete(target);
+    else if ('choice' in target.dataset) showChosenFields();
     else if (target.form?.hasAttribute('data-filter') && !('manual' in target.dataset)) filterSoon(target.form);
     // A preview is only valid for the call that it was made for.
     else if (target.form?.hasAttribute('data-batch-call')) document.getElementById('preview')?.remove();
@@ -317,6 +337,8 @@
       setSearching(false);
     } else if (event.target.closest('[data-copy]')) {
       await copy(event.target.closest('[data-copy]'));
+    } else if (event.target.closest('.toast') && getSelection().isCollapsed) {
+      event.target.closest('.toast').replaceChildren();
     } else if (event.target.closest('[data-theme-toggle]')) {
       root.dataset.theme = root.dataset.theme === 'dark' ? 'light' : 'dark';
       storage?.setItem('iridium-theme', root.dataset.theme);
@@ -333,6 +355,7 @@
 
   document.addEventListener('DOMContentLoaded', () => {
     decorate(document);
+    showChosenFields();
     revealLine();
     // The address of a command, such as "the latest failure", becomes that of the place that it led to.
     const place = document.querySelector('[data-place]');

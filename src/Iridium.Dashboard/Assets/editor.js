@@ -121,17 +121,22 @@
     return form;
   }
 
-  /** The draft is kept for as long as the tab is open. A browser can deny that, which leaves the warning. */
+  let isKept = true;
+
+  /** The draft stays in the browser after the tab is closed. If the browser denies that, leaving asks first. */
   function keepDraft() {
     const draft = { version, name: nameField?.value, removed: [...removed], texts: changedFiles().map(file => [file.path, file.model.getValue()]) };
     try {
-      if (hasDraft()) sessionStorage.setItem(storageKey, JSON.stringify(draft));
-      else sessionStorage.removeItem(storageKey);
-    } catch { }
+      if (hasDraft()) localStorage.setItem(storageKey, JSON.stringify(draft));
+      else localStorage.removeItem(storageKey);
+      isKept = true;
+    } catch {
+      isKept = false;
+    }
   }
 
   function readKeptDraft() {
-    try { return JSON.parse(sessionStorage.getItem(storageKey)); } catch { return null; }
+    try { return JSON.parse(localStorage.getItem(storageKey)); } catch { return null; }
   }
 
   async function restore(draft) {
@@ -183,12 +188,52 @@
     message: lastElementChild.textContent, severity: monaco.MarkerSeverity[classList.contains('bad') ? 'Error' : 'Warning'],
   });
 
+  /** Applies edits as one step that can be undone, and leaves the cursor where the last one ends. */
+  function insert(edits, stepsBack = 0) {
+    editor.pushUndoStop();
+    editor.executeEdits('reference', edits, undo => {
+      const end = undo.map(({ range }) => range.getEndPosition()).sort(monaco.Position.compare).at(-1).delta(0, -stepsBack);
+      return [monaco.Selection.fromPositions(end)];
+    });
+    editor.pushUndoStop();
+    editor.revealPosition(editor.getPosition());
+    editor.focus();
+  }
+
+  const create = (tag, properties, ...children) => {
+    const node = Object.assign(document.createElement(tag), properties);
+    node.append(...children);
+    return node;
+  };
+
+  /** Fills the list of events with their fields, and adds the product's functions. Both come from the stubs. */
+  function drawReference(stubs) {
+    for (const item of document.querySelectorAll('[data-event]')) {
+      const type = item.dataset.event;
+      item.querySelector('dl').append(...completion.fieldsOf(type, stubs).flatMap(({ signature, documentation }) =>
+        [create('dt', {}, create('code', {}, `event.data.${signature}`)), create('dd', {}, documentation ?? '')]));
+      item.querySelector('button')?.addEventListener('click', () => {
+        const model = current.model, end = model.getFullModelRange().collapseToEnd();
+        const text = `${end.startColumn > 1 ? '\n' : ''}\n\n@on(${JSON.stringify(type)})\ndef on_${type.replace(/\W/g, '_')}(event):\n    print(event.data)`;
+        insert([...completion.importOf(monaco, model, 'iridium', 'on'), { range: end, text }]);
+      });
+    }
+    for (const { module, name, signature, documentation } of completion.functionsOf(stubs)) {
+      const call = () => insert([...completion.importOf(monaco, current.model, module, name), { range: editor.getSelection(), text: `${name}()` }], 1);
+      const about = create('div', { className: 'about' }, create('p', {}, documentation), create('pre', {}, `from ${module} import ${name}\n${signature}`));
+      if (isEditable) about.append(create('button', { className: 'small', type: 'button', onclick: call }, 'Insert at the cursor'));
+      const summary = create('summary', { className: 'clip' }, create('code', {}, name), ' ', create('span', { className: 'muted' }, documentation.split('\n')[0]));
+      element('functions').append(create('details', { className: 'function' }, summary, about));
+      element('functions').hidden = false;
+    }
+  }
+
   function startEditing() {
     for (const form of document.querySelectorAll('form[data-draft]')) {
       form.addEventListener('formdata', ({ formData }) => addDraft(formData));
       form.addEventListener('leave', () => { hasDeployed = true; keepDraft(); });
     }
-    addEventListener('beforeunload', event => { if (hasDraft()) event.preventDefault(); });
+    addEventListener('beforeunload', event => { if (hasDraft() && !isKept) event.preventDefault(); });
     nameField?.addEventListener('input', onChange);
     element('discard').onclick = () => { hasDeployed = true; keepDraft(); location.reload(); };
     element('remove-file').onclick = () => remove(current.path);
@@ -222,6 +267,7 @@
   const editor = monaco.editor.create(element('code'), { ...options, model: null });
   const stubs = [...document.querySelectorAll('[data-stub]')].map(text => [text.dataset.stub, text.value]);
   completion.register(monaco, () => new Map([...stubs, ...[...files.values()].map(file => [labelOf(file.path), file.model.getValue()])]));
+  drawReference(new Map(stubs));
   add('', mainText.value);
   for (const text of document.querySelectorAll('[data-file]')) add(text.dataset.file, text.value);
   show(files.get(settings.opened), +settings.line, Number.MAX_SAFE_INTEGER);

@@ -65,7 +65,7 @@ internal static class BacktestView
     private static Html Failures(Visit visit, Backtest backtest) => Each(backtest.Failures, failure =>
         {
             string error = $"{failure.Location}  {visit.Wording.Of(failure.Error)}".TrimStart();
-            Html excuse = When(failure.Excuse is not null, Muted($"This does not stop the deploy: {failure.Excuse}."));
+            Html excuse = When(failure.Excuse is not null, Muted($"This does not stop the deploy: {visit.Wording.OfService(failure.Excuse)}."));
             Html debug = DebugLink(visit, failure);
             return PlanView.Row(
                 Badge(failure.Runs == 1 ? "Fails" : $"{failure.Runs} fail", failure.Excuse is null ? "bad" : "warn"),
@@ -93,7 +93,8 @@ internal static class BacktestView
 
     private static Html Step(Visit visit, BacktestStep step)
     {
-        Html text = $"{visit.Wording.Of(step.Text)}";
+        bool isOfService = step.Kind == BacktestStepKind.Inconclusive;
+        Html text = $"{(isOfService ? visit.Wording.OfService(step.Text) : visit.Wording.Of(step.Text))}";
         return $"""<dd data-kind="{step.Kind}">{(step.Differs ? (Html)$"<mark>{text}</mark>" : text)}</dd>""";
     }
 

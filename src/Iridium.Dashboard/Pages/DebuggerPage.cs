@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using Iridium.Runtime.Programs;
 using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
@@ -39,7 +40,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
 
     /// <summary>Stands where a notice would, so that the source does not jump from one step to the next.</summary>
     private static readonly Html Hint = $"""
-        <div class="notice muted">Step with the arrow keys.
+        <div class="notice muted">Press ← and → to step.
           Choose a line's number for a breakpoint, or a variable's clock to find its last change.</div>
         """;
 
@@ -52,11 +53,12 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
     {
         ProgramDescription? program = await visit.DescribeDebuggedAsync();
         // Going forward must reach what the program has done since the history was loaded.
-        long? needed = visit.Text("do") is "continue" or "failure" ? null : visit.Number("end") ?? visit.Number("at");
+        long? needed = visit.Text("do") is "continue" or "failure" or "run" ? null : visit.Number("end") ?? visit.Number("at");
         Html content = await visit.UseHistoryAsync(program, needed, history =>
             new DebuggerPage(visit, program, history).Render()
         );
-        return Layout.Render(visit, $"Debug {program?.Id.Name ?? "a draft"}", "programs", content);
+        string name = program is null ? "a draft" : visit.IsConsole ? PlainName(program.Id.Name) : program.Id.Name;
+        return Layout.Render(visit, $"Debug {name}", visit.IsConsole ? "activity" : "programs", content);
     }
 
     public static IEnumerable<(string Name, object? Value)> BreakpointsOf(Visit visit) =>
@@ -90,9 +92,9 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
               <div>{source}
                 <div class="late">{Output()}</div></div>
               <div><div id="locals">{locals}</div>
-                <div id="globals">{Card("Program variables", globals)}</div>
+                <div id="globals">{Card(visit.IsConsole ? "Variables" : "Program variables", globals)}</div>
                 {CallStack(frames, selected)}
-                {Card("Calls", Calls())}</div>
+                {Card(visit.IsConsole ? "Runs" : "Calls", Calls())}</div>
             </div>
             """;
     }
@@ -101,7 +103,8 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
     {
         if (program is null)
             return TitleBar("Debugger", Muted("A run of the draft. Nothing was changed or sent."), None);
-        string parent = visit.Link("program", program.Id);
+        string parent = visit.Link(visit.IsConsole ? "automation" : "program", ("name", visit.IsConsole ? program.Deployment : program.Id.Name));
+        string name = visit.IsConsole ? PlainName(program.Id.Name) : program.Id.Name;
         string editor = visit.Link(
             "editor",
             ("name", program.Deployment),
@@ -111,9 +114,9 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
         bool canEdit = visit.Can(IridiumRoles.Deploy) && program.Deployment.Length > 0;
         return $"""
             <div class="title">
-              <h1><a class="muted" href="{parent}">{program.Id.Name}</a> <span class="muted">/</span> Debugger</h1>
+              <h1><a class="muted" href="{parent}">{name}</a> <span class="muted">/</span> Debugger</h1>
               <span class="muted">A copy on version {history.Version}.<span
-                class="wide"> The program itself is not affected.</span></span>
+                class="wide"> Nothing is changed or sent.</span></span>
               <div class="row end grow">{(canEdit ? LinkButton(editor, "Edit the code") : None)}</div></div>
             """;
     }
@@ -164,6 +167,9 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
         CancellationToken token = visit.Cancellation;
         if (command == "failure")
             return Open(entry => entry is { Failure: not null, IsStep: false }, at);
+        // A key is negative, and the numbers in an address are not.
+        if (command == "run" && ~visit.Number("run") is { } run)
+            return Open(entry => !entry.IsStep && entry.Call == ProgramRun.CallOf(run), at);
         if (command == "entry")
             return Open(entry => entry.Start == at && entry.End == visit.Number("end"), at);
         history.GoTo(at ?? history.End);
@@ -180,7 +186,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
         string? end =
             hasArrived ? null
             : history.Position <= history.Start ? "This is the start of the retained history."
-            : history.Position >= history.End ? "This is the latest that the program has done."
+            : history.Position >= history.End ? "This is the end of the history."
             : "The search stopped here. Repeat the command to continue it.";
         // Between calls there is no line to show.
         if (history.Frames.IsEmpty)
@@ -193,7 +199,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
         if (history.GetTimeline(visit.Cancellation).FirstOrDefault(isWanted) is not { } entry)
         {
             history.GoTo(at ?? history.End);
-            return When(at is null, $"""<div class="notice">The retained history has no failed call.</div>""");
+            return When(at is null, $"""<div class="notice">The retained history has no {(visit.Text("do") == "run" ? "such run" : "failed call")}.</div>""");
         }
         history.GoTo(entry, visit.Cancellation);
         return When(
@@ -218,7 +224,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
 
     private Html NoLine() =>
         history.Assembly is not null
-            ? Empty($"This program is assembly. Step through it with !debug in the shell.")
+            ? Empty($"This is assembly. Step through it with !debug in the shell.")
             : Empty($"No line is running at this position.");
 
     private Html Source(ProgramFrame frame)

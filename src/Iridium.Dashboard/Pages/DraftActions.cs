@@ -32,7 +32,7 @@ internal static class DraftActions
         Html errors = Each(result.Errors, error => Notice(error, "bad"));
         return $"{errors}{Each(warnings[true], warning => Notice(warning, "warn"))}{folded}";
 
-        string HintOf(SourceError error) => error.Hint is null ? "" : visit.Wording.Of($"; {error.Hint}");
+        string HintOf(SourceError error) => error.Hint is null ? "" : visit.Wording.OfService($"; {error.Hint}");
 
         // The script knows the main module by an empty path, because a new deployment's changes with its name.
         Html Notice(SourceError error, string tone) =>
@@ -40,7 +40,7 @@ internal static class DraftActions
                 <div class="notice {tone}" data-problem="{(error.File == source.File ? "" : error.File)}"
                   data-line="{error.Line}" data-column="{error.Column}" data-length="{error.Length}">
                   <button type="button">{error.File}:{error.Line}</button>
-                  <span>{error.Kind}: {visit.Wording.Of(error.Message)}{HintOf(error)}</span></div>
+                  <span>{error.Kind}: {visit.Wording.OfService(error.Message)}{HintOf(error)}</span></div>
                 """;
     }
 
@@ -112,7 +112,7 @@ internal static class DraftActions
             ? (Html)$"""<button class="danger" formaction="{deploy}">Deploy despite the failures</button>"""
             : $"""<button class="primary" formaction="{deploy}">Deploy version {plan.ToVersion}</button>""";
         Html canary = When(
-            plan.FromVersion > 0,
+            plan.FromVersion > 0 && !visit.IsConsole,
             $"""
             <label class="check">Canary <input type="number" name="canary" min="1" max="99"
               placeholder="All"> % of keys</label>
@@ -133,7 +133,7 @@ internal static class DraftActions
         ProgramSource source = await Draft.ReadAsync(visit);
         DeployOptions options = OptionsOf(visit) with { CanaryPercent = canary };
         Deployment deployed = await visit.Client.DeployAsync(Draft.NameOf(visit), source, options, visit.Cancellation);
-        visit.SetLocation(visit.Link("deployment", ("name", deployed.Name)));
+        visit.SetLocation(visit.Link(visit.IsConsole ? "automation" : "deployment", ("name", deployed.Name)));
         return None;
     }
 

@@ -1,5 +1,4 @@
 using Iridium.Palladium;
-using Iridium.Palladium.Code;
 using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
@@ -30,23 +29,38 @@ internal static class EditorPage
 
         """";
 
+    /// <summary>The console's first script if the product declares no events.</summary>
+    private const string Schedule = """
+        from iridium import on
+
+
+        @on(cron="0 9 * * *", tz="UTC")
+        def every_morning(event):
+            # What you print appears under Activity.
+            print("Good morning")
+
+        """;
+
     public static async Task<Html> RenderAsync(Visit visit)
     {
         string? name = visit.Text("name");
         IReadOnlyList<PythonModule> modules = await visit.Client.GetStubsAsync(visit.Cancellation);
+        IReadOnlyList<EventDeclaration> declared = visit.Client.ListEventTypes();
+        (string list, string item) = visit.IsConsole ? ("automations", "automation") : ("deployments", "deployment");
         (int version, ProgramSource source) = await Draft.LoadOriginalAsync(visit)
-            ?? (0, new ProgramSource(TemplateFor(modules), $"{name ?? "main"}.py"));
+            ?? (0, new ProgramSource(TemplateFor(visit, declared), $"{name ?? "main"}.py"));
         (string, object?)[] target = [("name", name), ("version", version)];
-        string parent = version == 0 ? visit.Link("deployments") : visit.Link("deployment", ("name", name));
+        string parent = version == 0 ? visit.Link(list) : visit.Link(item, ("name", name));
         Html stubs = Each(modules, stub => Text("data-stub", stub.File, stub.Text));
+        Html reference = ReferenceCard(visit, declared);
         Html actions = visit.Can(IridiumRoles.Deploy)
-            ? $"{DeployCard(visit, target)}{await TrialCardAsync(visit, modules, target)}{TestCard(visit, target)}"
-            : Card("Deploy", Empty($"You can read these files, but not deploy them."));
+            ? $"{DeployCard(visit, target)}{reference}{await TrialCardAsync(visit, declared, target)}{TestCard(visit, target)}"
+            : (Html)$"{Card("Deploy", Empty($"You can read these files, but not deploy them."))}{reference}";
         Html content = $"""
             <link rel="stylesheet" href="{Assets.Link("editor.css")}">
             <link rel="stylesheet" href="{Assets.Link("monaco/editor.main.css")}">
-            <div class="title"><h1><a class="muted" href="{parent}">{name ?? "Deployments"}</a>
-              <span class="muted">/</span> {(version == 0 ? "New deployment" : $"Edit version {version}")}</h1></div>
+            <div class="title"><h1><a class="muted" href="{parent}">{name ?? (visit.IsConsole ? "Automations" : "Deployments")}</a>
+              <span class="muted">/</span> {(version == 0 ? $"New {item}" : $"Edit version {version}")}</h1></div>
             <div class="notice info row" id="restored" hidden><span class="grow"></span>
               <button id="discard">Discard the draft</button></div>
             <div class="columns"><div>{Workspace(visit, source, target)}</div><div>{actions}</div></div>
@@ -62,35 +76,32 @@ internal static class EditorPage
             <script defer src="{Assets.Link("completion.js")}"></script>
             <script defer src="{Assets.Link("editor.js")}"></script>
             """;
-        return Layout.Render(visit, name is null ? "New deployment" : $"Edit {name}", "deployments", content);
+        return Layout.Render(visit, name is null ? $"New {item}" : $"Edit {name}", list, content);
     }
 
-    private static string[] DeclaredTypes(IReadOnlyList<PythonModule> stubs) =>
-        [
-            .. from line in stubs.SelectMany(stub => stub.Text.Split('\n'))
-            where line.StartsWith(HandlerReader.Declaration, StringComparison.Ordinal)
-            select line[HandlerReader.Declaration.Length..].Split(' ')[0],
-        ];
-
-    /// <summary>Returns an automation if the host declares events, and otherwise a counter.</summary>
-    private static string TemplateFor(IReadOnlyList<PythonModule> stubs)
+    /// <summary>Returns the first script for the event that the address names, or else for the first declared one.</summary>
+    private static string TemplateFor(Visit visit, IReadOnlyList<EventDeclaration> declared)
     {
-        string[] types = DeclaredTypes(stubs);
-        if (types.Length == 0)
-            return Template;
-        return $$""""
-            """An automation. Each event that it handles appears under Runs, with what it prints."""
+        if (visit.Text("event") is not { } type)
+            return declared is [var first, ..] ? first.FirstScript : visit.IsConsole ? Schedule : Template;
+        EventNames.ValidateType(type);
+        return FirstScripts.For(type, visit.Client.HostFunctions);
+    }
 
-            from iridium import on
-
-
-            # You can subscribe to:
-            {{string.Join('\n', types.Select(type => $"#   {type}"))}}
-            @on({{Palladium.Library.Literals.Of(types[0])}})
-            def handle(event):
-                print(f"{event.type} of {event.subject}: {event.data}")
-
-            """";
+    /// <summary>Lists the product's events. The script adds their fields, and the functions, from the stubs.</summary>
+    private static Html ReferenceCard(Visit visit, IReadOnlyList<EventDeclaration> declared)
+    {
+        Html insert = When(visit.Can(IridiumRoles.Deploy), $"""<button class="small" type="button">Add a handler</button>""");
+        Html events = Each(declared, one => $"""
+                <details class="function" data-event="{one.Type}"><summary><code>{one.Type}</code></summary>
+                  <div class="about">{When(one.Description.Length > 0, $"<p>{one.Description}</p>")}<dl></dl>{insert}</div></details>
+                """);
+        Html lists = $"""
+            <div id="reference">{When(declared.Count > 0, $"<h3>Events</h3>{events}")}
+              <div id="functions" hidden><h3>Functions</h3></div>
+              <p class="empty">This product declares no events or functions.</p></div>
+            """;
+        return Card("Events and functions", lists);
     }
 
     private static Html Workspace(Visit visit, ProgramSource source, (string, object?)[] target)
@@ -115,7 +126,7 @@ internal static class EditorPage
             """
         );
         Html texts = Each(tabs, path => Text("data-file", path, Draft.TextOf(source, path)));
-        string key = $"{visit.Caller.Name} {visit.Caller.Tenant} {visit.Text("name")}";
+        string key = $"{visit.Caller.Name} {visit.Caller.Tenant} {visit.Text("name")} {visit.Text("event")}";
         return $"""
             <section class="card" id="workspace" aria-label="Files" data-key-of-draft="{key}" data-opened="{opened}"
               data-line="{visit.Count("line")}" data-editable="{visit.Can(IridiumRoles.Deploy)}"
@@ -124,7 +135,7 @@ internal static class EditorPage
               data-api="{Assets.MonacoModule("editor.api")}" data-grammar="{Assets.MonacoModule("python")}">
               <header><div id="tabs" role="group" aria-label="Open files"></div>{picker}{changes}</header>
               <div class="monaco" id="code"></div><div class="monaco" id="changes" hidden></div>
-              <footer class="muted wide">Ctrl+Space completes. Ctrl+M lets the Tab key leave the editor.
+              <footer class="muted wide">Ctrl+Space completes. Ctrl+M lets Tab leave the editor.
                 F1 lists all commands.</footer>
               {Text("data-main", source.File, source.Text)}{texts}
             </section>
@@ -144,10 +155,11 @@ internal static class EditorPage
 
     private static Html DeployCard(Visit visit, (string, object?)[] target)
     {
-        Html name = visit.Text("name") is null ? TextField("Name", "deployment", "rules", $"required") : None;
+        Html name = visit.Text("name") is null ? TextField("Name", "deployment", "Such as reminders", $"required") : None;
         Html fields = $"""
             <div class="reply" id="problems" aria-live="polite"></div>{name}{NoteField("What changes, and why")}
             <button id="show-plan" data-progress="planning">Show the plan</button>
+            {When(visit.IsConsole, $"""<p class="muted hint">The plan shows what this code would have done with your recent events. You deploy from there.</p>""")}
             <div class="row" id="planning" hidden><progress class="grow" aria-label="Progress of the plan"></progress>
               <button type="button">Cancel</button></div>
             """;
@@ -156,15 +168,19 @@ internal static class EditorPage
 
     private static async Task<Html> TrialCardAsync(
         Visit visit,
-        IReadOnlyList<PythonModule> stubs,
+        IReadOnlyList<EventDeclaration> declared,
         (string, object?)[] target
     )
     {
-        var recent = await visit.Client.Events.ListLatestAsync(RecentEvents, visit.Cancellation);
+        List<LoggedEvent> recent = await visit
+            .Client.ListEventsAsync(new EventQuery { NewestFirst = true, OmitsData = true }, visit.Cancellation)
+            .Take(RecentEvents)
+            .Where(one => !visit.IsConsole || !EventNames.IsSystem(one.Type))
+            .ToListAsync(visit.Cancellation);
         Html logged = Each(recent.GroupBy(one => one.Type).SelectMany(same => same.Take(EventsPerType)), one =>
             $"""<option value="{one.Id}">{one.Type} {one.Subject}</option>"""
         );
-        Html samples = Each(DeclaredTypes(stubs), type => $"""<option value="{type}">A sample</option>""");
+        Html samples = Each(declared, one => $"""<option value="{one.Type}">A sample</option>""");
         Html fields = $"""
             {TextField("A logged event's id, or a type for a sample", "event", "A sample", $"list=\"events\"")}
             <datalist id="events">{samples}{logged}</datalist>

@@ -19,13 +19,13 @@ internal static class ErrorPage
         Wording wording = visit?.Wording ?? new Wording(isForOperator: options.ProductName is null);
         string? traceback = (failure as UncaughtException)?.Traceback ?? (failure as LimitException)?.Traceback;
         Html problem = Parts.Problem(wording.Of(failure), wording.Of(traceback));
-        bool isFragment = HttpMethods.IsPost(context.Request.Method) || route.Path == "variables";
+        bool isFragment = HttpMethods.IsPost(context.Request.Method) || route.IsPart;
         if (isFragment)
             return problem;
         if (status == StatusCodes.Status401Unauthorized && options.AllowsTokenSignIn)
             return SignInForm(context, options);
         string title = status == StatusCodes.Status404NotFound ? "Not found" : "This page cannot be shown";
-        Html home = Parts.LinkButton(visit?.Link("") ?? "./", "Go to the overview");
+        Html home = Parts.LinkButton(visit?.Link("") ?? "./", "Go to the start");
         Html content = $"""<div class="card centered"><h1>{title}</h1>{problem} {home}</div>""";
         return Layout.Render(options, visit, "Error", null, content, isLive: status >= 500);
     }

@@ -36,7 +36,7 @@ internal static class Layout
               <link rel="stylesheet" href="{Assets.Link("dashboard.css")}">{AccentOf(options)}
               {(hasScript ? Scripts : None)}
             </head>
-            <body>
+            <body class="{(visit?.IsConsole == true ? "console" : "")}">
               <a class="skip" href="#main">Skip to content</a>
               <header class="top">
                 <a class="brand" href="{visit?.Link("") ?? "./"}"><img src="{LogoOf(options)}" alt=""
@@ -50,6 +50,8 @@ internal static class Layout
               <dialog id="confirm" aria-labelledby="question"><form method="dialog"><p id="question"></p>
                 <div class="row end"><button value="">Cancel</button>
                   <button class="danger solid" value="yes">Confirm</button></div></form></dialog>
+              <dialog class="sheet" aria-label="Next step"><div id="sheet"></div>
+                <form method="dialog"><button class="icon" aria-label="Close">×</button></form></dialog>
             </body>
             </html>
             """;
@@ -69,7 +71,7 @@ internal static class Layout
         return visit.Caller.BoundTenants is [var own]
             ? (Html)$"""<strong class="tenant">{own}</strong>"""
             : $"""
-                <form class="tenant" action="./"><label><span>Tenant</span>
+                <form class="tenant" action="{visit.Link("").Split('?')[0]}"><label><span>Tenant</span>
                   <input name="tenant" value="{visit.Caller.Tenant}" list="tenants"></label></form>
                 <datalist id="tenants">{tenants}</datalist>
                 """;
@@ -77,8 +79,14 @@ internal static class Layout
 
     private static Html Navigation(Visit visit, string? section)
     {
-        Html links = Each(visit.Site.Sections, one =>
-            $"""<a href="{visit.Link(one.Path)}" aria-current="{one.Path == section}">{one.Title}</a>"""
+        bool isConsole = visit.IsConsole || (visit.Caller.IsBound && visit.Site.HasConsole);
+        Html links = Each(visit.Site.SectionsOf(isConsole), one =>
+            $"""<a href="{visit.Address(one.Path)}" aria-current="{one.Path == section}">{one.Title}</a>"""
+        );
+        DashboardRoute? other = visit.SeesCluster ? visit.Site.SectionsOf(!isConsole).FirstOrDefault() : null;
+        Html otherView = When(
+            other is not null,
+            $"""<a class="button" id="view" href="{visit.Address(other!.Path)}">{(isConsole ? "Operations" : "Automations")}</a>"""
         );
         Html signOut = When(
             TokenSignIn.IsSignedIn(visit.Context),
@@ -90,7 +98,7 @@ internal static class Layout
         return $"""
             <nav aria-label="Sections">{links}</nav>
             {When(visit.IsReadOnly, $"""<span class="badge">Read-only</span>""")}
-            {TenantChoice(visit)}
+            {otherView}{TenantChoice(visit)}
             {signOut}
             """;
     }

@@ -16,7 +16,7 @@ internal static class LinkPage
         );
         Html form = $"""
             <form class="card centered" action="./{route.Path}">
-              <h1>Open {(route.Path.Length == 0 ? "the overview" : route.Path)}?</h1>
+              <h1>Open {(route.Path.Length == 0 ? "the dashboard" : route.Path)}?</h1>
               <p class="muted">You have come from another site. Continue only if you meant to open this page.</p>
               {fields}<button class="primary">Open</button>
             </form>

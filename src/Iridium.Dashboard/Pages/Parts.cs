@@ -111,8 +111,16 @@ internal static class Parts
             _ => "",
         };
 
+    /// <summary>The console has no page for a program, and names its automation and its subject instead.</summary>
     public static Html ProgramLink(Visit visit, string name) =>
-        When(name.Length > 0, $"""<a href="{visit.Link("program", ("name", name))}">{Invisible.Escape(name)}</a>""");
+        visit.IsConsole
+            ? (Html)$"{PlainName(name)}"
+            : When(name.Length > 0, $"""<a href="{visit.Link("program", ("name", name))}">{Invisible.Escape(name)}</a>""");
+
+    public static string PlainName(string program) =>
+        program.Split('/', 2) is [var automation, var subject] && !EventNames.IsOwnKey(subject)
+            ? $"{automation} for {Invisible.Escape(subject)}"
+            : program.Split('/')[0];
 
     public static Html DeploymentLink(Visit visit, string name) =>
         Anchor(visit.Link("deployment", ("name", name)), name);
@@ -136,6 +144,20 @@ internal static class Parts
             <form method="post" action="{link}" {Confirmation(question)}
             data-target="result"><button class="{style}">{text}</button></form>
             """;
+
+    /// <summary>A form that is one button. Its reply opens in a dialog, and usually asks what to do next.</summary>
+    public static Html AskButton(string link, string text, string style = "") =>
+        $"""<form method="post" action="{link}" data-target="sheet"><button class="{style}">{text}</button></form>""";
+
+    /// <summary>The reply to an <see cref="AskButton"/>.</summary>
+    public static Html Question(string title, Html text, Html buttons) =>
+        $"""
+            <h2>{title}</h2>{text}
+            <div class="row end"><form method="dialog"><button>Cancel</button></form>{buttons}</div>
+            """;
+
+    /// <summary>Where the console shows the outcome of a button. It stays in view on a long page.</summary>
+    public static Html Outcome => $"""<div id="result" class="toast" data-keep aria-live="polite"></div>""";
 
     /// <summary>A form that shows its reply below its button.</summary>
     public static Html ReplyForm(string link, Html fields, string button, string? question = null, string style = "") =>

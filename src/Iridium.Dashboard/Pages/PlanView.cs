@@ -16,15 +16,15 @@ internal static class PlanView
     private static Html Upgrade(Visit visit, DeploymentPlan plan)
     {
         if (plan.StartFailure is { } failure)
-            return Problem("The top-level code fails in a new instance.", visit.Wording.Of(failure));
+            return Problem("The top-level code fails.", visit.Wording.Of(failure));
         if (plan is { FromVersion: 0, HasFailures: true })
-            return $"{Verdict(plan)}{Failures(visit, plan)}";
-        Html warnings = Rows(plan.WarningLines.Select(line => visit.Wording.Of(line)), "Warning", "warn");
+            return $"{Verdict(plan, visit.Wording)}{Failures(visit, plan)}";
+        Html warnings = Rows(plan.WarningLines.Select(line => visit.Wording.OfService(line)), "Warning", "warn");
         Html items = $"{warnings}{Each(plan.Items, item => Item(visit, item))}";
         if (plan.FromVersion == 0)
             return $"""
-                <div class="notice">This creates the deployment <code>{plan.Deployment}</code>.
-                {When(plan.Backtest is null, $"The first call to a key creates its instance.")}
+                <div class="notice">{visit.Wording.OfService("This creates the deployment")} <code>{plan.Deployment}</code>.
+                {When(plan.Backtest is null && !visit.IsConsole, $"The first call to a key creates its instance.")}
                 </div><ul class="plan">{items}</ul>
                 """;
         if (plan.FromVersion == plan.ToVersion)
@@ -34,7 +34,7 @@ internal static class PlanView
             Row(Badge("Waiting", ""), $"{Count(plan.WaitingEvents, "event")}, for the new handlers")
         );
         Html changes = $"""<ul class="plan">{items}{waiting}{Rejections(visit, plan)}</ul>""";
-        return $"{Verdict(plan)}{Failures(visit, plan)}{changes}{Differences(visit, plan)}";
+        return $"{Verdict(plan, visit.Wording)}{Failures(visit, plan)}{changes}{Differences(visit, plan)}";
     }
 
     private static Html Rejections(Visit visit, DeploymentPlan plan) =>
@@ -42,7 +42,7 @@ internal static class PlanView
         {
             Html first = LinkTo(visit, same.First().Program);
             Html others = When(same.Count() > 1, $" and {same.Count() - 1} more");
-            string reason = visit.Wording.Of(same.Key);
+            string reason = visit.Wording.OfService(same.Key);
             return Row(Badge("Rejected", "bad"), $"""{first}{others}<pre class="error">{reason}</pre>""");
         });
 
@@ -60,10 +60,10 @@ internal static class PlanView
             """;
     }
 
-    private static Html Verdict(DeploymentPlan plan)
+    public static Html Verdict(DeploymentPlan plan, Wording wording)
     {
         int version = plan.ToVersion;
-        string tried = $"{plan.Tried:N0} of {plan.Instances:N0} instances";
+        string tried = wording.OfService(Format($"{plan.Tried:N0} of {plan.Instances:N0} instances"));
         Html rejected = $"{plan.Rejected:N0} of {plan.Tried:N0} copies rejected version {version}.";
         string incomplete = $"It was tried on only {tried}, and others can still fail.";
         return plan switch
@@ -83,7 +83,7 @@ internal static class PlanView
                 "But some of its runs fail."
             ),
             { Tried: 0, Backtest.Subjects: > 0 } => Notice("good", $"Version {version} can be deployed.", ""),
-            { Tried: 0 } => Parts.Notice($"There was no instance to try version {version} on."),
+            { Tried: 0 } => Parts.Notice($"There was nothing to try version {version} on."),
             _ => Notice("good", $"Version {version} can be deployed.", $"It was tried on copies of {tried}."),
         };
 
@@ -93,7 +93,7 @@ internal static class PlanView
 
     private static Html Counts(DeploymentPlan plan) =>
         plan.ReplayedCalls == 0
-            ? When(plan.Tried > 0, $"No calls were replayed.")
+            ? When(plan is { Tried: > 0, Backtest: null }, $"No calls were replayed.")
             : $"Recent calls: {plan.FixedCalls:N0} fixed, {plan.NewlyFailingCalls:N0} newly failing, "
                 + $"{plan.ChangedCalls:N0} changed.";
 
@@ -126,7 +126,7 @@ internal static class PlanView
                 PlanItemKind.OldCode => Badge("Old code", ""),
                 _ => Badge($"{item.Kind}", ""),
             },
-            $"<pre>{visit.Wording.Of(item.Text)}</pre>"
+            $"<pre>{visit.Wording.OfService(item.Text)}</pre>"
         );
 
     private static Html Difference(Visit visit, ReplayDifference difference, int count)
@@ -151,5 +151,7 @@ internal static class PlanView
 
     /// <summary>The link opens a new tab, so that the plan stays in view.</summary>
     private static Html LinkTo(Visit visit, string program) =>
-        $"""<a target="_blank" href="{visit.Link("program", ("name", program))}">{program}</a>""";
+        visit.IsConsole
+            ? ProgramLink(visit, program)
+            : $"""<a target="_blank" href="{visit.Link("program", ("name", program))}">{program}</a>""";
 }

@@ -36,6 +36,7 @@ internal static class RetryActions
         {
             { FailsAgain: true } => $"It would fail again: {visit.Wording.Of(trial.Outcome)}",
             _ when options.RepeatStep => "A step would run again, and repeat what it has done.",
+            { Outcome: "None" } => "It would succeed.",
             { Outcome: { } value } => $"It would return {value}",
             _ => "It would continue.",
         };
@@ -57,11 +58,22 @@ internal static class RetryActions
             ("move", options.Waiting ? 1 : null),
             ("repeat", options.RepeatStep ? 1 : null)
         );
+        bool isRisky = trial.FailsAgain || options.RepeatStep;
+        Html button = Button(retry, $"{label} on version {trial.Version}", style: "primary");
+        if (visit.IsConsole)
+        {
+            Html text = $"""
+                <p>It continues at the step that failed, with the current code. This was tried on a copy:</p>
+                {Notice($"<strong>{verdict}</strong>", isRisky ? "warn" : "good")}
+                <ul class="plan">{done}{repeated}{next}{callees}</ul>
+                """;
+            return Question("Retry this run?", text, button);
+        }
         return $"""
-            <div class="notice {(trial.FailsAgain || options.RepeatStep ? "warn" : "info")}"><div class="row">
+            <div class="notice {(isRisky ? "warn" : "info")}"><div class="row">
               <span class="grow"><strong>{verdict}</strong><br>{trial.Function}() of {trial.Program}
                 was retried on a copy. Nothing was changed.</span>
-              {Button(retry, $"{label} on version {trial.Version}", style: "primary")}</div>
+              {button}</div>
               <ul class="plan">{done}{repeated}{next}{callees}</ul></div>
             """;
     }

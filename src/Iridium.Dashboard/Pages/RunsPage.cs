@@ -140,7 +140,7 @@ internal static class RunsPage
     private static Html TextCard(string title, string text) =>
         text.Length == 0 ? None : Card(title, $"""<pre class="cell" tabindex="0">{text}</pre>""");
 
-    private static Html StatusOf(RunStatus status) =>
+    public static Html StatusOf(RunStatus status) =>
         Badge(
             $"{status}",
             status switch

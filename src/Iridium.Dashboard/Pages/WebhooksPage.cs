@@ -1,36 +1,136 @@
-using Iridium.Actors.Store;
+using static Iridium.Dashboard.Pages.ConnectionsPage;
 using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
 
-/// <summary>A tenant's webhooks, with what has arrived. It shows no URL, which can be a credential.</summary>
+/// <summary>A tenant's webhooks with what has arrived, as an operator's page and as a part of Connections.</summary>
 internal static class WebhooksPage
 {
-    public static async Task<Html> RenderAsync(Visit visit)
+    private static readonly (string Value, string Text)[] Senders = [.. WebhookScheme.All.Select(scheme => (scheme, NameOf(scheme)))];
+
+    public static async Task<Html> RenderAsync(Visit visit) =>
+        Layout.Render(
+            visit,
+            "Webhooks",
+            "webhooks",
+            $"""<div class="single"><h1>Webhooks</h1>{await RenderCardAsync(visit)}</div>""",
+            isLive: true
+        );
+
+    public static async Task<Html> RenderCardAsync(Visit visit)
     {
-        var webhooks = await visit.Client.Context.Webhooks.ListAsync(visit.Client.Tenant, visit.Cancellation);
-        Html cards = Each(webhooks, one => Render(one.Webhook, one.Activity));
-        Html empty = $"There are no webhooks. The URLs at which other services deliver events appear here.";
-        Html list = cards.IsEmpty ? $"""<section class="card">{Empty(empty)}</section>""" : cards;
-        Html content = $"""<div class="single"><div class="title"><h1>Webhooks</h1></div>{list}</div>""";
-        return Layout.Render(visit, "Webhooks", "webhooks", content, isLive: true);
+        // An address can be a credential, so the page that operators keep open has none.
+        string? api = visit.IsConsole ? await FindApiAsync(visit) : null;
+        IReadOnlyList<WebhookDescription> webhooks = await visit.Client.ListWebhooksAsync(api, visit.Can(IridiumRoles.Deploy), visit.Cancellation);
+        Html rows = Each(webhooks, one => Row(visit, one));
+        Html form =
+            !CanChange(visit) ? None
+            : api is null ? $"""<footer class="muted">Webhooks are not enabled here. Ask your administrator.</footer>"""
+            : Form(visit, webhooks.FirstOrDefault(one => one.Name == visit.Text("webhook")));
+        return $"""<section class="card" id="webhooks"><div>{(rows.IsEmpty ? Empty($"You have no webhooks.") : $"<ul>{rows}</ul>")}</div>{form}</section>""";
     }
 
-    private static Html Render(Webhook webhook, WebhookActivity activity)
+    public static async Task<Html> SetAsync(Visit visit)
     {
-        Html rows = Each(activity.Recent, one => $"""
-                <tr><td>{Time(one.Time)}</td><td><code>{one.Id}</code>{(one.IsDuplicate ? " (duplicate)" : "")}</td>
-                  <td class="num">{Bytes(one.Bytes)}</td></tr>
-                """);
-        Html content = $"""
-            <dl class="facts">{Fact("Accepted", activity.Accepted)}{Fact("Duplicates", activity.Duplicates)}
-              {Fact("Rejected", activity.Rejected)}{Fact("Latest rejection", activity.LastRejection)}</dl>
-            {Table(rows, $"No delivery has been accepted yet.", "Received", "Event", "#Size")}
-            """;
-        return Card(
-            webhook.Name,
-            content,
-            Badge(webhook.Scheme.Verify, webhook.Scheme.Verify == "none" ? "warn" : "info")
+        string verify = visit.Field("verify");
+        var options = new WebhookOptions
+        {
+            Verify = verify,
+            Keys = verify == "none" ? [] : [.. new[] { visit.Optional("signing"), visit.Optional("previous") }.OfType<string>()],
+            VerifyToken = FieldOf("meta", "token"),
+            Header = FieldOf("hmac", "header"),
+            Prefix = FieldOf("hmac", "prefix"),
+            Encoding = FieldOf("hmac", "encoding"),
+            Algorithm = FieldOf("hmac", "algorithm"),
+            TimestampPrefix = FieldOf("hmac", "timestamp"),
+        };
+        WebhookDescription saved = await visit.Client.SetWebhookAsync(visit.Field("webhook").Trim(), options, api: null, visit.Cancellation);
+        return Done($"The webhook {saved.Name} is saved. Copy its address above, and give it to the sender.");
+
+        string? FieldOf(string scheme, string name) => verify == scheme ? visit.Optional(name) : null;
+    }
+
+    public static async Task<Html> DeleteAsync(Visit visit)
+    {
+        await visit.Client.DeleteWebhookAsync(visit.Name, visit.Cancellation);
+        return Done($"The webhook {visit.Name} was deleted.");
+    }
+
+    /// <summary>Returns the API's URL as the outside knows it, or else as this browser would; null without an API.</summary>
+    private static async Task<string?> FindApiAsync(Visit visit)
+    {
+        ApiAddress api = visit.Client.Context.Options.Node.Api;
+        HttpRequest request = visit.Context.Request;
+        return await api.FindAsync(visit.Cancellation)
+            ?? (api.Prefix is { } prefix ? $"{request.Scheme}://{request.Host}{request.PathBase}{prefix}" : null);
+    }
+
+    private static bool CanChange(Visit visit) => visit.IsConsole && visit.Can(IridiumRoles.Deploy);
+
+    private static string NameOf(string scheme) =>
+        scheme switch
+        {
+            "standard" => "Standard Webhooks or Svix",
+            "github" => "GitHub",
+            "gitlab" => "GitLab",
+            "microsoft-graph" => "Microsoft Graph",
+            "hmac" => "Another, with an HMAC signature",
+            "none" => "Anyone who knows the address",
+            _ => char.ToUpperInvariant(scheme[0]) + scheme[1..],
+        };
+
+    private static Html Row(Visit visit, WebhookDescription webhook)
+    {
+        (string name, WebhookActivity activity) = (webhook.Name, webhook.Activity!);
+        string type = EventNames.WebhookPrefix + name;
+        string question = $"Delete the webhook {name}? Its address stops working, and a new one gets another.";
+        Html buttons = When(
+            CanChange(visit),
+            $"""
+            {LinkButton(visit.Link("editor", ("event", type)), "Start a script", "small")}
+            {LinkButton(visit.Link("connections", ("webhook", name)), "Change", "small")}
+            {Button(visit.Link("delete-webhook", ("name", name)), "Delete", question, "small danger")}
+            """
         );
+        Html address = When(
+            webhook.Url is not null,
+            $"""<div class="row address"><code class="grow">{webhook.Url}</code><button class="small" data-copy="{webhook.Url}">Copy</button></div>"""
+        );
+        Html deliveries = Each(activity.Recent, one => $"""
+                <li><a class="grow clip" href="{visit.Link("activity", ("event", one.Id))}"><code>{one.Id}</code></a>
+                  {Muted(one.IsDuplicate ? "(duplicate)" : null)}{Muted(Bytes(one.Bytes))}{Time(one.Time)}</li>
+                """);
+        Html rejection = When(activity.LastRejection is not null, Fact("Latest rejection", visit.Wording.OfService(activity.LastRejection)));
+        return $"""
+            <li class="webhook" data-path="{name}"><div class="row"><strong>{name}</strong>
+              {Badge(NameOf(webhook.Verify), webhook.Verify == "none" ? "warn" : "info")}<div class="row end grow">{buttons}</div></div>
+              {address}
+              <dl class="facts">{Fact("Event", RunView.TypeOf(type))}{Fact("Accepted", activity.Accepted)}
+                {Fact("Duplicates", activity.Duplicates)}{Fact("Rejected", activity.Rejected)}{rejection}</dl>
+              {When(!deliveries.IsEmpty, $"""<details><summary class="muted">Latest deliveries</summary><ul class="list">{deliveries}</ul></details>""")}</li>
+            """;
+    }
+
+    private static Html Form(Visit visit, WebhookDescription? changed)
+    {
+        string signed = string.Join(' ', WebhookScheme.All.Except(["none"]));
+        WebhookDescription? hmac = changed is { Verify: "hmac" } ? changed : null;
+        Html previous = When(
+            changed is not null,
+            $"""<label class="grow" data-for="{signed}">Also accept this one (optional) <input name="previous" type="password" autocomplete="new-password"></label>"""
+        );
+        Html fields = $"""
+            {NameField("webhook", changed?.Name, "payments")}{Choice("Sender", "verify", Senders, changed?.Verify)}
+            <label class="grow" data-for="{signed}">The sender's signing secret
+              <input name="signing" type="password" autocomplete="new-password" {When(changed is not null, $"autofocus")}></label>{previous}
+            {FieldFor("meta", "Verify token, which you also give to Meta", "token", null)}
+            {FieldFor("hmac", "Header of the signature", "header", hmac?.Header, "X-Signature")}
+            {FieldFor("hmac", "Text before the signature", "prefix", hmac?.Prefix)}
+            {FieldFor("hmac", "Encoding: hex or base64", "encoding", hmac?.Encoding, "hex")}
+            {FieldFor("hmac", "Hash: sha256, sha1 or sha512", "algorithm", hmac?.Algorithm, "sha256")}
+            {FieldFor("hmac", "Text before a signed time", "timestamp", hmac?.TimestampPrefix)}
+            """;
+        string title = changed is null ? "Add a webhook" : $"Change {changed.Name}";
+        return FoldedForm(visit.Link("set-webhook"), title, isOpen: changed is not null, fields, "Save the webhook");
     }
 }

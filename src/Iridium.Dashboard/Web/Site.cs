@@ -1,8 +1,21 @@
 using System.Text.RegularExpressions;
+using Iridium.AspNetCore;
 
 namespace Iridium.Dashboard.Web;
 
 internal delegate Task<Html> Renderer(Visit visit);
+
+/// <summary>Whom a route is worded for. It grants nothing: roles decide what a caller may do.</summary>
+internal enum Audience
+{
+    Operators,
+
+    /// <summary>The route belongs to the console, which speaks of automations, events and runs.</summary>
+    Customers,
+
+    /// <summary>The route follows the page that has led to it.</summary>
+    Both,
+}
 
 /// <param name="Pages">The pages that need it.</param>
 /// <param name="Role">The role that a caller needs.</param>
@@ -17,8 +30,16 @@ internal sealed record DashboardRoute(
     bool IsClusterWide = false
 )
 {
-    /// <summary>Whether it only waits for a program. Every other route compiles, replays or renders.</summary>
-    public bool IsTraffic => Path is "call" or "query" or "input";
+    public Audience Audience { get; init; }
+
+    /// <summary>
+    /// Whether it takes one of its tenant's few places for requests that compile or replay. A page that needs no
+    /// worker must not, or it would wait behind those while the worker is busy.
+    /// </summary>
+    public bool IsCostly { get; init; } = true;
+
+    /// <summary>Whether it renders a part of a page, and so must not answer an error with a whole one.</summary>
+    public bool IsPart => Path is "variables" or "steps" or "event-data" or "refused";
 }
 
 /// <summary>One mounted dashboard: the routes of the pages that its host has chosen, and its caches.</summary>
@@ -44,6 +65,18 @@ internal sealed partial class Site(IridiumDashboardOptions options, DashboardRou
 
     /// <summary>The entries of the navigation.</summary>
     public IEnumerable<DashboardRoute> Sections => routes.Where(route => route.Title is not null && IsShown(route));
+
+    public DashboardRoute this[string path] => _routes[path];
+
+    public bool HasConsole => SectionsOf(isConsole: true).Any();
+
+    /// <summary>Returns the entries of the customers' or the operators' navigation.</summary>
+    public IEnumerable<DashboardRoute> SectionsOf(bool isConsole) =>
+        Sections.Where(route => route.Audience == Audience.Customers == isConsole);
+
+    /// <summary>Returns the page at which a caller starts.</summary>
+    public DashboardRoute HomeOf(IridiumCaller caller) =>
+        SectionsOf(isConsole: caller.IsBound).FirstOrDefault() ?? Sections.First();
 
     /// <remarks>The root always exists. Without the overview, it leads to the first section.</remarks>
     public bool Has(string path) => path.Length == 0 || IsShown(_routes[path]);

@@ -31,15 +31,24 @@ internal sealed record Visit(
 
     public bool SeesCluster => !Caller.IsBound;
 
+    /// <summary>
+    /// Whether the page is a part of the customers' console. One that both audiences share is if its caller is bound to
+    /// a tenant, unless the page that has led to it says otherwise with the parameter <c>view</c>.
+    /// </summary>
+    public bool IsConsole =>
+        Site[Path].Audience switch
+        {
+            Audience.Both => Site.HasConsole && (Text("view") is { } view ? view == "customer" : Caller.IsBound),
+            var only => only == Audience.Customers,
+        };
+
     /// <summary>Every error that a page shows goes through this.</summary>
-    public Wording Wording => field ??= new Wording(isForOperator: SeesCluster);
+    public Wording Wording => field ??= new Wording(isForOperator: SeesCluster && !IsConsole, IsConsole);
 
     /// <summary>The program or deployment that the request is about.</summary>
     public string Name =>
         Text("name")
-        ?? throw new BadHttpRequestException(
-            "The address lacks a name. Start from the list of programs or deployments."
-        );
+        ?? throw new BadHttpRequestException("The address lacks a name. Start from a list.");
 
     /// <summary>The named program, or with <c>node</c> the unnamed script, that the request is about.</summary>
     public ProgramHandle Program =>
@@ -100,12 +109,24 @@ internal sealed record Visit(
     public string Field(string name) =>
         (Context.Request.Form[name].FirstOrDefault() ?? "").Replace("\r\n", "\n", StringComparison.Ordinal);
 
+    /// <summary>A field of the posted form without its outer spaces; null if it is empty.</summary>
+    public string? Optional(string name) => Field(name).Trim() is [_, ..] text ? text : null;
+
     /// <param name="query">Parameters whose value is null are left out.</param>
-    /// <returns><see cref="Site.Nowhere"/> if the host has hidden the page.</returns>
+    /// <returns><see cref="Site.Nowhere"/> if the host has hidden the page, or if it would lead out of the console.</returns>
     public string Link(string page, params IEnumerable<(string Name, object? Value)> query)
     {
-        if (!Site.Has(page))
+        if (page.Length == 0 && (IsConsole || (Caller.IsBound && Site.HasConsole)))
+            page = Site.SectionsOf(isConsole: true).First().Path;
+        if (!Site.Has(page) || (IsConsole && Site[page].Audience == Audience.Operators))
             return Site.Nowhere;
+        bool needsView = Site[page].Audience == Audience.Both && Site.HasConsole && IsConsole != Caller.IsBound;
+        return Address(page, query.Append(("view", !needsView ? null : IsConsole ? "customer" : "operator")));
+    }
+
+    /// <summary>Returns the address of any page in this tenant.</summary>
+    public string Address(string page, params IEnumerable<(string Name, object? Value)> query)
+    {
         IEnumerable<KeyValuePair<string, string?>> parameters = query
             .Append((Name: "tenant", Value: Caller.Tenant == ProgramId.DefaultTenant ? null : Caller.Tenant))
             .Where(one => one.Value is not null)
@@ -120,7 +141,7 @@ internal sealed record Visit(
     /// <remarks>It repeats the request's whole query, so it must not be used in each row of a long list.</remarks>
     public string LinkWith(params (string Name, object? Value)[] changes)
     {
-        string[] dropped = ["tenant", .. Position, .. changes.Select(change => change.Name)];
+        string[] dropped = ["tenant", "view", .. Position, .. changes.Select(change => change.Name)];
         IEnumerable<string> kept = Context.Request.Query.Keys.Except(dropped, StringComparer.OrdinalIgnoreCase);
         return Link(Path, [.. kept.Select(name => (name, (object?)Text(name))), .. changes]);
     }

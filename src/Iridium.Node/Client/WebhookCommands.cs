@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Iridium.Actors;
 using Iridium.Actors.Operations;
 using Iridium.AspNetCore.Routes;
 using Iridium.Node.Options;
@@ -36,15 +37,18 @@ internal static class WebhookCommands
                     string keys = hasKeys ? await SecretCommands.ReadValueAsync(session.Get(file), session) : "";
                     const StringSplitOptions Lines =
                         StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries;
-                    var body = new WebhookRequest(session.Get(verify)!, keys.Split('\n', Lines), session.Get(token))
+                    var body = new WebhookOptions
                     {
+                        Verify = session.Get(verify)!,
+                        Keys = keys.Split('\n', Lines),
+                        VerifyToken = session.Get(token),
                         Header = session.Get(header),
                         Prefix = session.Get(prefix),
                         Encoding = session.Get(encoding),
                         Algorithm = session.Get(algorithm),
                         TimestampPrefix = session.Get(time),
                     };
-                    var created = await session.Api.SendAsync<WebhookSummary>(HttpMethod.Put, PathOf(session), body);
+                    var created = await session.Api.SendAsync<WebhookDescription>(HttpMethod.Put, PathOf(session), body);
                     session.Print(created, webhook => webhook.Url!);
                 }
             ),
@@ -59,7 +63,7 @@ internal static class WebhookCommands
 
     private static Task ListAsync(ClientSession session) =>
         session.PrintTableAsync(
-            session.ListAsync<WebhookSummary>("/webhooks"),
+            session.ListAsync<WebhookDescription>("/webhooks"),
             $"There are no webhooks in {session.TenantText}. "
                 + "`iridium webhooks create NAME --verify SCHEME` creates one.",
             ("NAME", row => row.Name),

@@ -106,7 +106,19 @@ internal interface IProgramHistory
     /// </summary>
     /// <param name="cancellationToken">Cancels the enumeration, which replays the history as it goes.</param>
     IEnumerable<TimelineEntry> GetTimeline(CancellationToken cancellationToken = default);
+
+    /// <summary>Lists the first lines of its own code that a run has taken. It leaves the position undefined.</summary>
+    /// <param name="run">The run's key.</param>
+    /// <param name="start">Where the run started.</param>
+    /// <param name="end">Where it ended; <see langword="null"/> if it has not.</param>
+    /// <param name="cancellationToken">Cancels the replay.</param>
+    ImmutableArray<TakenLine> ReadLines(long run, long start, long? end, CancellationToken cancellationToken = default);
 }
+
+/// <summary>A line that has run.</summary>
+/// <param name="Position">Where it began.</param>
+/// <param name="Text">Its source, shortened.</param>
+internal sealed record TakenLine(long Position, string File, int Line, string Text);
 
 /// <summary>The machine of an assembly program at one position of its history.</summary>
 /// <param name="Result">Whether and how it has ended.</param>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Iridium.Palladium.Debugging;
+using Iridium.Palladium.Errors;
 using Iridium.Vm.Assembly;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Values;
@@ -17,6 +18,9 @@ internal sealed class ProgramHistory(
     long instance
 ) : IProgramHistory
 {
+    /// <summary>The lines of a run that are listed. A loop can take millions.</summary>
+    public const int MaxLines = 100;
+
     private readonly HistoryCursor _cursor = new(segments, engine, reached);
 
     public long Start => _cursor.Start;
@@ -139,6 +143,30 @@ internal sealed class ProgramHistory(
 
     public IEnumerable<TimelineEntry> GetTimeline(CancellationToken cancellationToken = default) =>
         Timeline.Read(cancellationToken);
+
+    public ImmutableArray<TakenLine> ReadLines(
+        long run,
+        long start,
+        long? end,
+        CancellationToken cancellationToken = default
+    )
+    {
+        List<TakenLine> lines = [];
+        GoTo(start);
+        new HistoryStepper(_cursor, cancellationToken).Forward(Visit);
+        return [.. lines];
+
+        bool Visit(LineStop stop)
+        {
+            if (stop.Position >= end)
+                return true;
+            // Other runs of the instance go on while this one waits.
+            bool isOwn = _cursor.Runtime.RunningCall is { } call && ProgramRun.KeyOf(call) == run;
+            if (isOwn && !stop.IsMidLine)
+                lines.Add(new TakenLine(stop.Position, stop.Point.File, stop.Point.Line, Excerpt.Of(stop.Point.Text, 200)));
+            return lines.Count == MaxLines;
+        }
+    }
 
     private SourcePoint? FrameAt(int? frame) =>
         frame is not { } index ? null

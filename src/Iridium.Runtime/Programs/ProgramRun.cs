@@ -1,4 +1,5 @@
 using System.IO.Hashing;
+using System.Runtime.InteropServices;
 using System.Text;
 
 namespace Iridium.Runtime.Programs;
@@ -22,4 +23,13 @@ internal sealed record ProgramRun(long Key, RunCause Cause, DateTimeOffset Start
     /// <summary>Returns the key of an event's run, which the store needs before the handler starts.</summary>
     public static long KeyOf(string idempotencyKey) =>
         (long)XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(idempotencyKey)) | long.MinValue;
+
+    public static long KeyOf(Call call) =>
+        call.Event is not null
+            ? KeyOf(call.IdempotencyKey)
+            : (long)XxHash3.HashToUInt64(MemoryMarshal.AsBytes([call.Sender, call.Number, call.Timer, call.Due]))
+                | long.MinValue;
+
+    /// <summary>Returns the <see cref="TimelineEntry.Call"/> of a run and of its steps.</summary>
+    public static string CallOf(long key) => $"{key:x}";
 }

@@ -218,7 +218,7 @@ internal sealed class TimelineRecorder : IRuntimeObserver
     private TimelineEntry Entry(TimelineEntryKind kind, string name) =>
         new(kind, name, Position, null) { Time = Latest(_now, _runtime.Now), Version = _runtime.Version };
 
-    private static string? IdOf(Call? call) => call is null ? null : $"{call.Sender:x}-{call.Number:x}-{call.Timer:x}";
+    private static string? IdOf(Call? call) => call is null ? null : ProgramRun.CallOf(ProgramRun.KeyOf(call));
 
     private TimelineEntry Entry(Call call)
     {

@@ -249,7 +249,7 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
             return outcomes.LastOrDefault(ended => ended.Call is { Sender: not 0 } call && call.Key == key);
         }
         if (request.Order.Run is { } run)
-            return outcomes.LastOrDefault(ended => ended.Call is { } call && RunLog.KeyOf(call) == run);
+            return outcomes.LastOrDefault(ended => ended.Call is { } call && ProgramRun.KeyOf(call) == run);
         // An open failure can be older than this recording, and a call that someone has cancelled must not stand in.
         bool mayBeCancelled = !request.Order.IsOfBatch && !request.PrefersUnobserved;
         RecordedItem.Ended? unobserved = outcomes.LastOrDefault(ended => ended.IsFailure && ended.IsUnobserved);

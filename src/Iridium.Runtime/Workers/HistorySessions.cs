@@ -105,6 +105,8 @@ internal sealed class HistorySessions(ImageCache images, IEngine engine)
                     return new VariablesRead(history.GetVariables(read.Query, read.Frame));
                 case HistoryCommand.ReadTimeline read:
                     return ReadTimeline(read, cancellationToken);
+                case HistoryCommand.ReadLines read:
+                    return new LinesRead(history.ReadLines(read.Run, read.Start, read.End, cancellationToken));
                 case HistoryCommand.GoTo go:
                     history.GoTo(go.Position);
                     break;

@@ -49,7 +49,7 @@ internal sealed class RetryBuilder(
             Failure.AgainKey,
             failed.Event?.IsSerial,
             failed.Depth,
-            RunLog.KeyOf(failed)
+            ProgramRun.KeyOf(failed)
         )
         {
             Signature = failed.Event?.Signature,

@@ -1,5 +1,3 @@
-using System.IO.Hashing;
-using System.Runtime.InteropServices;
 using Iridium.Palladium.Debugging;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Tracebacks;
@@ -30,12 +28,6 @@ internal sealed class RunLog(ProgramRuntime runtime)
     /// <inheritdoc cref="Step.ListsAllRuns"/>
     public bool ListsAll { get; set; }
 
-    public static long KeyOf(Call call) =>
-        call.Event is not null
-            ? ProgramRun.KeyOf(call.IdempotencyKey)
-            : (long)XxHash3.HashToUInt64(MemoryMarshal.AsBytes([call.Sender, call.Number, call.Timer, call.Due]))
-                | long.MinValue;
-
     public static ProgramRun Describe(ProgramRuntime program, Call call, long outputStart)
     {
         var cause = new RunCause { Function = Excerpt.Of(call.Function), Trigger = "Timer" };
@@ -48,7 +40,7 @@ internal sealed class RunLog(ProgramRuntime runtime)
         else if (call is { Event: not null, Arguments.IsEmpty: false })
             ReadEvent(machine, call, cause);
         return new ProgramRun(
-            KeyOf(call),
+            ProgramRun.KeyOf(call),
             cause,
             program.Execution.Service.ArrivalOf(call) ?? program.Now,
             outputStart
@@ -73,7 +65,7 @@ internal sealed class RunLog(ProgramRuntime runtime)
 
     public void Start(Call call)
     {
-        _started[KeyOf(call)] = (runtime.Output.PrintedEnd, ListsAll || call.Event is not null || !runtime.IsLive);
+        _started[ProgramRun.KeyOf(call)] = (runtime.Output.PrintedEnd, ListsAll || call.Event is not null || !runtime.IsLive);
         Report(call, hasFailed: false);
     }
 
@@ -81,8 +73,8 @@ internal sealed class RunLog(ProgramRuntime runtime)
     {
         if (Report(call, hasFailed: result.Failure != 0) is { } run)
             _changed[run.Key] = End(runtime, run, result);
-        _started.Remove(KeyOf(call));
-        if (_running is not null && KeyOf(_running) == KeyOf(call))
+        _started.Remove(ProgramRun.KeyOf(call));
+        if (_running is not null && ProgramRun.KeyOf(_running) == ProgramRun.KeyOf(call))
             _running = null;
     }
 
@@ -131,7 +123,7 @@ internal sealed class RunLog(ProgramRuntime runtime)
     /// <summary>Has the next commit write a run, unless it is unlisted or an earlier commit has written it.</summary>
     private ProgramRun? Report(Call call, bool hasFailed)
     {
-        long key = KeyOf(call);
+        long key = ProgramRun.KeyOf(call);
         (long outputStart, bool isListed) = _started.GetValueOrDefault(key, (_restoredOutputEnd, true));
         // A notebook has its own record of its cells.
         if (!(isListed || hasFailed) || !runtime.Journal.IsAtEnd || runtime.Host.Cells is not null)

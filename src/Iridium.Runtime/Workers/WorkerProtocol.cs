@@ -349,6 +349,9 @@ internal abstract record HistoryCommand
 
     /// <summary>The answer is <see cref="TimelineRead"/>, which has fewer entries only at the end.</summary>
     public sealed record ReadTimeline(int Skip, int Count) : HistoryCommand;
+
+    /// <summary>The answer is <see cref="LinesRead"/>.</summary>
+    public sealed record ReadLines(long Run, long Start, long? End) : HistoryCommand;
 }
 
 /// <summary>The properties of an <see cref="IProgramHistory"/> after a move.</summary>
@@ -376,3 +379,5 @@ internal sealed record HistoryMoved(
 internal sealed record VariablesRead(VariablePage Page) : WorkerResponse;
 
 internal sealed record TimelineRead(ImmutableArray<TimelineEntry> Entries) : WorkerResponse;
+
+internal sealed record LinesRead(ImmutableArray<TakenLine> Lines) : WorkerResponse;

@@ -40,7 +40,7 @@ public sealed class WebhookTests : IDisposable
         Assert.Null(await DeliverAsync(node, webhook, "wrong"));
         Assert.Equal(webhook.Path, (await SetAsync(node, "next")).Path);
         WebhookActivity activity = await ActivityAsync();
-        Assert.Equal((12, 1, 10), (activity.Accepted, activity.Rejected, activity.Recent.Length));
+        Assert.Equal((12, 1, 10), (activity.Accepted, activity.Rejected, activity.Recent.Count));
 
         await node.Tenants.DeleteAsync("acme");
         Assert.Null(await Of(node).FindAsync(webhook.Path, default));

@@ -6,7 +6,7 @@ using Iridium.Dashboard.Pages;
 
 namespace Iridium.Node.Tests.Dashboard;
 
-/// <summary>What a product's customer sees of its automations: runs, waiting events and rejections.</summary>
+/// <summary>What an operator sees of a tenant's automations: runs, waiting events and rejections.</summary>
 public sealed class ConsoleTests(DashboardHost host) : IClassFixture<DashboardHost>
 {
     private const string Rules = """
@@ -40,7 +40,10 @@ public sealed class ConsoleTests(DashboardHost host) : IClassFixture<DashboardHo
         http.DefaultRequestHeaders.Add("Iridium-Dashboard", "1");
         await http.GetAsync("login?role=read,operate&tenant=plain");
 
-        string overview = await TextAsync("product/");
+        using var staff = new HttpClient { BaseAddress = host.Address };
+        await staff.GetAsync("login?role=read&tenant=*");
+        string overview = BillingHost.TextOf(await staff.GetStringAsync("product/?tenant=plain"));
+        Assert.Contains("Event ticket.created: 365 times", await TextAsync("product/refused"));
         Assert.Contains("Event ticket.created: 365 times", overview);
         Assert.Contains("It was too large", overview);
         Assert.Contains("Call of rules.missing(): 1 time", overview);
@@ -123,18 +126,19 @@ public sealed class ConsoleTests(DashboardHost host) : IClassFixture<DashboardHo
             Instances = 284,
             Tried = 1,
         };
+        var wording = new Iridium.Dashboard.Web.Wording(isForOperator: true);
 
-        Assert.Contains("notice good", $"{PlanView.Render(null!, plan)}");
-        Assert.Matches("notice warn.*only 1 of 284", $"{PlanView.Render(null!, plan with { Untried = 19 })}");
+        Assert.Contains("notice good", $"{PlanView.Verdict(plan, wording)}");
+        Assert.Matches("notice warn.*only 1 of 284", $"{PlanView.Verdict(plan with { Untried = 19 }, wording)}");
     }
 
     [Fact, Trait("Category", "Browser")]
-    public async Task A_customer_finds_a_failed_run_retries_it_and_discards_an_event()
+    public async Task An_operator_finds_a_failed_run_retries_it_and_discards_an_event()
     {
         IridiumClient client = await PrepareAsync("browser");
         await using DashboardTab tab = await DashboardTab.OpenAsync();
-        await tab.Page.GoToAsync($"{host.Address}login?role=admin&tenant=browser");
-        await tab.Page.GoToAsync($"{host.Address}product/");
+        await tab.Page.GoToAsync($"{host.Address}login?role=admin&tenant=*");
+        await tab.Page.GoToAsync($"{host.Address}product/?tenant=browser");
         await tab.ShowsAsync("#rejected", "365 times");
         await tab.ReviewAsync("console-overview");
 
@@ -170,7 +174,7 @@ public sealed class ConsoleTests(DashboardHost host) : IClassFixture<DashboardHo
         await tab.FollowAsync("nav a", "Runs");
         await tab.ShowsAsync("#runs", "'to': '");
         await tab.ReviewAsync("console-runs");
-        await tab.Page.GoToAsync($"{host.Address}few/program?name=rules/ticket-1");
+        await tab.Page.GoToAsync($"{host.Address}few/program?name=rules/ticket-1&tenant=browser");
         await tab.ReviewAsync("console-few-pages");
         tab.AssertNoProblems();
     }
@@ -180,7 +184,7 @@ public sealed class ConsoleTests(DashboardHost host) : IClassFixture<DashboardHo
     {
         await using DashboardTab tab = await DashboardTab.OpenAsync();
         await tab.Page.GoToAsync($"{host.Address}login?role=admin");
-        await tab.Page.GoToAsync($"{host.Address}product/editor?line=11");
+        await tab.Page.GoToAsync($"{host.Address}product/editor?line=9");
         await tab.ShowsAsync("#problems", "No errors");
 
         await tab.Page.Keyboard.PressAsync("Enter");

@@ -12,7 +12,6 @@ namespace Iridium.Node.Tests.Dashboard;
 public sealed class DashboardAccessTests(DashboardHost host)
 {
     [Theory]
-    [InlineData("")]
     [InlineData("programs")]
     [InlineData("program?name=notes/of-{0}")]
     [InlineData("variables?name=notes/of-{0}&path=keyed")]
@@ -29,6 +28,10 @@ public sealed class DashboardAccessTests(DashboardHost host)
     [InlineData("names?deployment=notes")]
     [InlineData("notebooks")]
     [InlineData("webhooks")]
+    [InlineData("automations")]
+    [InlineData("automation?name=notes")]
+    [InlineData("activity?automation=notes")]
+    [InlineData("connections")]
     public async Task A_page_needs_a_login_with_the_role_read_and_stays_in_its_tenant(string page)
     {
         using HttpClient anonymous = Client(),
@@ -441,6 +444,12 @@ public sealed class DashboardAccessTests(DashboardHost host)
             ("debug?name=notes/of-acme&do=change&path=text&", "path frame at end break"),
             ("deployment?name=notes&", "name version file"),
             ("editor?name=notes&", "name file line"),
+            ("editor?", "event view"),
+            ("automation?", "name"),
+            ("activity?", "subject event run automation status after from"),
+            ("steps?", "run"),
+            ("event-data?", "number"),
+            ("connections?", "secret webhook"),
         ];
 
         foreach (

@@ -94,10 +94,15 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
         await tab.Page.GoToAsync($"{host.Address}login?role=admin");
 
         await tab.Page.GoToAsync($"{host.Address}ops/ui");
+        await tab.FollowAsync("[data-path=notes] a", "Activity");
+        await tab.FollowAsync("#latest a", Hostile);
+        await tab.ShowsAsync(".steps", "raise ValueError");
+        await tab.ReviewAsync("hostile-activity");
+        await tab.Page.GoToAsync($"{host.Address}ops/ui/failures");
         await tab.ShowsAsync(".error", Hostile);
         Assert.DoesNotMatch("rival|Nodes", await tab.Page.EvaluateExpressionAsync<string>("document.body.innerText"));
-        await tab.ReviewAsync("hostile-overview");
-        await tab.FollowAsync("#failures a", Hostile);
+        await tab.ReviewAsync("hostile-failures");
+        await tab.FollowAsync(".group .muted a", Hostile);
         await tab.ClickAsync("[data-function=write] summary");
         await tab.Page.TypeAsync("[data-function=write] input", $"{Hostile}\n");
         await tab.ShowsAsync("[data-function=write] .reply", "onerror");
@@ -144,11 +149,10 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
         await tab.ReviewAsync("sign-in");
         await tab.Page.TypeAsync("[name=token]", issued.Secret);
         await tab.FollowAsync("button", "Sign in");
-        await tab.ShowsAsync(".empty", "No run has failed");
-        await tab.ShowsAsync(".empty", "Nothing is deployed yet");
-        await tab.ReviewAsync("empty-overview");
-        await tab.FollowAsync("nav a", "Programs");
-        await tab.ShowsAsync(".empty", "Deploy a module");
+        await tab.ShowsAsync(".lead", "You have no automations yet");
+        await tab.ReviewAsync("empty-automations");
+        await tab.FollowAsync("nav a", "Activity");
+        await tab.ShowsAsync(".empty", "Nothing has happened yet");
         tab.AssertNoProblems();
     }
 

@@ -70,10 +70,15 @@ public sealed class DashboardHost : IAsyncLifetime
             endpoint.RoutePattern.RawText![1..]
         );
 
+    public IIridiumTenants Tenants => Services.GetRequiredService<IIridiumTenants>();
+
     internal IridiumClient Acme => Services.GetRequiredService<IridiumClient>().ForTenant("acme");
 
     /// <summary>The connection to the store, for a test that starts its own host to hold transactions.</summary>
     internal FaultyStore? Faults { get; init; }
+
+    /// <summary>Registers the application's events and host functions.</summary>
+    internal Action<IIridiumBuilder> AddProduct { get; init; } = AddHelpdesk;
 
     public async Task InitializeAsync()
     {
@@ -85,17 +90,11 @@ public sealed class DashboardHost : IAsyncLifetime
             {
                 options.Vm.Output.Rate = options.Vm.Output.Burst = int.MaxValue;
                 options.Isolation.Default = TestIsolation.Default;
+                options.Secrets.Keys = Convert.ToBase64String(new byte[32]);
+                options.Modules.Http.AllowedHosts = "api.example.com hooks.slack.com";
             })
-            .UseInMemoryStore()
-            .AddEvent<TicketCreated>("ticket.created")
-            .AddEvent<Dictionary<string, int>>("ticket.updated")
-            .AddHostFunctions(host =>
-                host.Add(
-                    "publish",
-                    (string text) => text.Length,
-                    new Palladium.HostFunctionOptions { RequiresApproval = true }
-                )
-            );
+            .UseInMemoryStore();
+        AddProduct(iridium);
         Faults?.Install(iridium, ":memory:");
         builder.Services.AddAkka("host", akka =>
             akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory()).WithIridium()
@@ -128,6 +127,7 @@ public sealed class DashboardHost : IAsyncLifetime
         _application.MapIridiumDashboard("/tokens", new IridiumDashboardOptions { AllowsTokenSignIn = true });
         const DashboardPages Few = DashboardPages.Failures | DashboardPages.Programs;
         _application.MapIridiumDashboard("/few", new IridiumDashboardOptions { Pages = Few }).RequireAuthorization();
+        _application.MapIridiumApi("/api").RequireAuthorization();
         MapProduct();
         await _application.StartAsync();
         Address = new Uri($"{_application.Urls.Single()}/base/");
@@ -146,6 +146,18 @@ public sealed class DashboardHost : IAsyncLifetime
         await _application.StopAsync();
         await _application.DisposeAsync();
     }
+
+    private static void AddHelpdesk(IIridiumBuilder iridium) =>
+        iridium
+            .AddEvent<TicketCreated>("ticket.created")
+            .AddEvent<Dictionary<string, int>>("ticket.updated")
+            .AddHostFunctions(host =>
+                host.Add(
+                    "publish",
+                    (string text) => text.Length,
+                    new Palladium.HostFunctionOptions { RequiresApproval = true }
+                )
+            );
 
     /// <summary>The color is too light for text, so the dashboard has to darken it.</summary>
     private void MapProduct()

@@ -1,5 +1,4 @@
 using Iridium.Actors;
-using PuppeteerSharp;
 
 namespace Iridium.Node.Tests.Dashboard;
 
@@ -33,21 +32,13 @@ public sealed class EditorBrowserTests(DashboardHost host) : IClassFixture<Dashb
         await host.Acme.GetProgram("blog", "ada").CallAsync<int>("post", ["Hello"]);
         await using DashboardTab tab = await DashboardTab.OpenAsync();
         await tab.Page.GoToAsync($"{host.Address}login?role=admin");
-        await tab.Page.GoToAsync($"{host.Address}ops/ui/editor?name=blog&line=9");
+        await tab.Page.GoToAsync($"{host.Address}ops/ui/editor?name=blog&line=9&view=operator");
         await tab.ShowsAsync("#problems", "No errors");
 
         await WriteAndRunAsync(tab);
         await TestAsync(tab);
 
-        // Leaving asks first, and the draft is still there afterward.
-        var asked = new TaskCompletionSource<DialogType>();
-        tab.Page.Dialog += async (_, shown) =>
-        {
-            await shown.Dialog.Accept();
-            asked.SetResult(shown.Dialog.DialogType);
-        };
         await tab.Page.ReloadAsync();
-        Assert.Equal(DialogType.BeforeUnload, await asked.Task.WaitAsync(Client.Daemon.Patience));
         await tab.ShowsAsync("#restored:not([hidden])", "the draft that you left");
         await tab.ShowsAsync("#tabs .changed", "test_blog.py");
         await tab.ShowsAsync("#problems", "No errors");
@@ -169,7 +160,7 @@ public sealed class EditorBrowserTests(DashboardHost host) : IClassFixture<Dashb
         await tab.ShowsAsync("#tabs", "tally.py");
         await tab.ClickAsync("#show-plan");
         await tab.FollowAsync("button", "Deploy version 1");
-        await tab.ShowsAsync(".function", "handle(event");
+        await tab.ShowsAsync(".automation", "On ticket.created");
         await tab.ReviewAsync("embedded-deployment");
         tab.AssertNoProblems();
     }

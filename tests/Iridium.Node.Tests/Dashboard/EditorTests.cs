@@ -114,7 +114,7 @@ public sealed class EditorTests(DashboardHost host)
         }
 
         Assert.True(found.Count == 0, string.Join('\n', found));
-        Assert.Contains("Overview · Acme rules</title>", await client.GetStringAsync("product/"));
+        Assert.Contains("Automations · Acme rules</title>", await client.GetStringAsync("product/"));
     }
 
     [Fact]

@@ -80,7 +80,7 @@ public sealed class FleetPageTests(DashboardHost host) : IAsyncLifetime
         customer.DefaultRequestHeaders.Authorization = new("Bearer", bound.Secret);
 
         foreach (
-            string page in (string[])["./?", "failures?", $"failure?id={group.Id}&", "programs?", "program?name=app&"]
+            string page in (string[])["failures?", $"failure?id={group.Id}&", "programs?", "program?name=app&"]
         )
         {
             Assert.Contains("iridium tenants limits", await _http.GetStringAsync($"{page}tenant=customer"));
@@ -88,6 +88,7 @@ public sealed class FleetPageTests(DashboardHost host) : IAsyncLifetime
             Assert.Contains("it needs more than 100,000 fuel", shown);
             Assert.DoesNotContain("iridium tenants", shown);
         }
+        Assert.Contains("it needs more than 100,000 steps. Make it do less.", await customer.GetStringAsync("./"));
         Assert.Contains("Make it do less.", await SpinAsync());
         await client.ExportAsync(Stream.Null, new ExportOptions { Move = true });
         Assert.Contains("is suspended. Contact support.", await SpinAsync());

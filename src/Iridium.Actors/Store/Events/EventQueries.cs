@@ -31,10 +31,16 @@ internal sealed class EventQueries(SqlDatabase database)
                 WHERE tenant = {owner} AND number = {query.After} AND published_at >= {since}), {since}), {query.After})
             {Matches(query with { Since = null })}
             """;
+        // The oldest events expire first, so nothing precedes one that has expired.
+        SqlText precedes = $"""
+            AND (e.published_at, e.number) < ((SELECT published_at FROM iridium_event
+                WHERE tenant = {owner} AND number = {query.After}), {query.After})
+            {Matches(query)}
+            """;
         SqlText hasRun = $"AND EXISTS (SELECT 1 {RunsOfEvent} {IsFor("u", query)})";
         return $"""
             FROM iridium_event e WHERE e.tenant = {owner} AND {ImportTable.IsPublished("e")} {isKept}
-                {SqlText.If(query.After > 0, follows, Matches(query))}
+                {SqlText.If(query.After > 0, query.NewestFirst ? precedes : follows, Matches(query))}
                 {SqlText.If(query is not { Deployment: null, Program: null }, hasRun)}
             """;
     }
@@ -50,12 +56,13 @@ internal sealed class EventQueries(SqlDatabase database)
 
     public Task<IReadOnlyList<ListedEvent>> ListAsync(string tenant, EventQuery query, int limit)
     {
+        SqlText order = SqlText.If(query.NewestFirst, $"ORDER BY e.published_at DESC, e.number DESC", InOrder);
         SqlText withFirstQueuedRun = $"""
-            FROM (SELECT e.tenant, e.number {Logged(tenant, query)} {InOrder} LIMIT {limit}) page
+            FROM (SELECT e.tenant, e.number {Logged(tenant, query)} {order} LIMIT {limit}) page
             CROSS JOIN iridium_event e LEFT JOIN iridium_run r ON r.tenant = e.tenant
                 AND r.number = (SELECT MIN(+u.number) {RunsOfEvent}
                     AND {Db.Unindexed("u.status")} = 'queued' {IsFor("u", query)})
-            WHERE e.tenant = page.tenant AND e.number = page.number {InOrder}
+            WHERE e.tenant = page.tenant AND e.number = page.number {order}
             """;
         int maxBytes = query.OmitsData ? 0 : InboxTable.MaxSmallBytes;
         return database.QueryAsync(

@@ -9,7 +9,21 @@ internal sealed record ListedRun(long Number, string Program, ProgramRun Run)
 {
     /// <summary>What it waits for, if its status is <see cref="RunStatus.Waiting"/> and that is known.</summary>
     public string? WaitsFor { get; init; }
+
+    /// <inheritdoc cref="RunDescription.WaitingLine"/>
+    public string? WaitingLine { get; init; }
+
+    /// <inheritdoc cref="RunDescription.WaitsUntil"/>
+    public DateTimeOffset? WaitsUntil { get; init; }
+
+    /// <summary>The number of its event in the log; null for a call or a timer.</summary>
+    public long? Event { get; init; }
+
+    public string Deployment => Program.Split('/')[0];
 }
+
+/// <summary>How many of a deployment's runs have a status that is not final.</summary>
+internal sealed record OpenRuns(string Deployment, RunStatus Status, long Count);
 
 /// <summary>Selects the newest runs that match each property that is set.</summary>
 internal sealed record RunSelection(
@@ -27,6 +41,12 @@ internal sealed record RunSelection(
 
     /// <summary>Only the runs of these events, which a subject or an id must select.</summary>
     public EventQuery? Events { get; init; }
+
+    /// <summary>Only the runs of the events with these numbers.</summary>
+    public long[]? EventNumbers { get; init; }
+
+    /// <summary>Only the calls and timers of <see cref="Program"/>, without reading the runs of its events.</summary>
+    public bool OmitsEvents { get; init; }
 }
 
 /// <summary>The list of runs.</summary>
@@ -45,13 +65,16 @@ internal sealed class RunTable(SqlDatabase database)
 
     public const string InstanceDeleted = "Its instance was deleted.";
 
+    /// <summary>The runs of each status that <see cref="CountOpenAsync"/> reads.</summary>
+    public const int MaxCounted = 20_000;
+
     /// <summary>Pruning reads all runs of a program. Keys are hashes, so one run in this many does it.</summary>
     private const int PruneInterval = 256;
 
     /// <summary>What a list needs from a run <c>r</c>, which is not its packed instance.</summary>
     private static readonly SqlText Columns = $"""
         r.number, r.program, r.key, r.cause, r.status, r.started_at, r.ended_at, r.output_start, r.output_end,
-        r.outcome, r.traceback
+        r.outcome, r.traceback, r.event
         """;
 
     private static readonly SqlText ByInstance = $"iridium_run {Db.Index("iridium_run_instance")}";
@@ -223,28 +246,63 @@ internal sealed class RunTable(SqlDatabase database)
 
     public Task<IReadOnlyList<ListedRun>> ListAsync(string tenant, RunSelection query)
     {
-        // Most runs succeed, so the index of statuses leaves those out.
-        bool isIndexed = query is { Status: not (null or RunStatus.Succeeded), Program: null, Events: null };
-        SqlText number = SqlText.If(query is { Program: null, Events: null }, $"r.number", $"+r.number");
+        bool isOfEvents = query.Events is not null || query.EventNumbers is not null;
+        bool isInOrder = query.Program is null && !isOfEvents;
+        // Most runs succeed, so the index of statuses leaves those out. With a deployment too, the index of that would
+        // be read to its end to find that none has failed.
+        bool isByStatus = isInOrder && query.Status is not (null or RunStatus.Succeeded);
+        SqlText index =
+            isOfEvents ? Db.Index("iridium_run_event")
+            : isByStatus ? Db.Index("iridium_run_status")
+            : SqlText.If(query.OmitsEvents, Db.Index("iridium_run_instance"));
+        SqlText number = SqlText.If(isInOrder, $"r.number", $"+r.number");
+        SqlText deployment = SqlText.If(isByStatus, Db.Unindexed("r.deployment"), $"r.deployment");
         SqlText ofEvents = $"AND r.event IN (SELECT e.number {EventQueries.Logged(tenant, query.Events ?? new())})";
+        SqlText ofInstance = $"""
+            AND +r.event IS NULL AND r.instance IS NOT NULL AND r.instance = (SELECT instance FROM iridium_program
+                WHERE tenant = {TenantTable.IdOf(tenant)} AND name = {query.Program})
+            """;
         // The runs of a deleted program's calls are hidden until they are purged.
         return database.QueryAsync(
             $"""
-            SELECT {Columns}
-            FROM iridium_run r {SqlText.If(query.Events is not null, Db.Index("iridium_run_event"))}
+            SELECT {Columns} FROM iridium_run r {index}
             WHERE r.tenant = {TenantTable.IdOf(tenant)} AND {number} <= {query.From ?? long.MaxValue}
                 AND {ImportTable.IsPublished("r")} AND (r.event IS NOT NULL
                     OR (SELECT {CatalogTable.IsVisible} FROM iridium_program p WHERE p.instance = r.instance))
-                {SqlText.If(query.Program is not null, $"AND r.program = {query.Program}")}
-                {SqlText.If(query.Deployment is not null, $"AND r.deployment = {query.Deployment}")}
+                {SqlText.If(query.OmitsEvents, ofInstance, SqlText.If(query.Program is not null, $"AND r.program = {query.Program}"))}
+                {SqlText.If(query.Deployment is not null, $"AND {deployment} = {query.Deployment}")}
                 {SqlText.If(query.Status is not null, $"AND r.status = {query.Status}")}
                 {SqlText.If(query.Events is not null, ofEvents)}
-                {SqlText.If(isIndexed, $"AND r.status <> 'succeeded'")}
+                {SqlText.If(query.EventNumbers is not null, $"AND r.event IN {query.EventNumbers ?? []}")}
+                {SqlText.If(isByStatus, $"AND r.status <> 'succeeded'")}
                 {SqlText.If(query.HasFailed, $"AND r.status IN ('failed', 'retried', 'dismissed')")}
             ORDER BY {number} DESC LIMIT {query.Limit}
             """,
-            row => new ListedRun(row.Long("number"), row.Text("program"), Read(row))
+            row => new ListedRun(row.Long("number"), row.Text("program"), Read(row)) { Event = row.LongOrNull("event") }
         );
+    }
+
+    /// <summary>Counts each deployment's queued, waiting and failed runs, among the latest of each status.</summary>
+    /// <remarks>A failed call whose caller has seen the error needs no repair, and is not counted.</remarks>
+    public Task<IReadOnlyList<OpenRuns>> CountOpenAsync(string tenant)
+    {
+        return database.QueryAsync(
+            $"""
+            SELECT deployment, status, COUNT(*) AS runs FROM (
+                {Latest(RunStatus.Queued)} UNION ALL {Latest(RunStatus.Waiting)} UNION ALL {Latest(RunStatus.Failed)}
+            ) o WHERE status <> 'failed' OR event IS NOT NULL OR EXISTS (SELECT 1 FROM iridium_program p
+                WHERE p.instance = o.instance AND p.unobserved_failures > p.dismissed_failures)
+            GROUP BY deployment, status
+            """,
+            row => new OpenRuns(row.Text("deployment"), row.Named<RunStatus>("status"), row.Long("runs"))
+        );
+
+        SqlText Latest(RunStatus status) =>
+            $"""
+            SELECT * FROM (SELECT deployment, status, event, instance FROM iridium_run r {Db.Index("iridium_run_status")}
+                WHERE tenant = {TenantTable.IdOf(tenant)} AND status = {status} AND status <> 'succeeded'
+                    AND {ImportTable.IsPublished("r")} ORDER BY number DESC LIMIT {MaxCounted:literal}) latest
+            """;
     }
 
     public Task<long> CountUnfinishedAsync(string tenant, string deployment) =>

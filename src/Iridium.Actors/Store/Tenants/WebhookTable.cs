@@ -3,37 +3,6 @@ using Iridium.Actors.Store.Sql;
 
 namespace Iridium.Actors.Store;
 
-/// <param name="Id">The id of its event, or the start of a long one.</param>
-/// <param name="IsDuplicate">Whether that id was known, so that nothing has run.</param>
-internal sealed record WebhookDelivery(string Id, DateTimeOffset Time, int Bytes, bool IsDuplicate);
-
-/// <summary>What has arrived at a webhook. It has a bounded size, however much that is.</summary>
-/// <param name="Accepted">The deliveries that have become events, which duplicates have not.</param>
-/// <param name="Recent">The latest authentic deliveries, including duplicates, the newest first.</param>
-internal sealed record WebhookActivity(
-    long Accepted,
-    long Duplicates,
-    long Rejected,
-    string? LastRejection,
-    WebhookDelivery[] Recent
-)
-{
-    /// <summary>Shows whether deliveries arrive, while the stored activity stays small.</summary>
-    private const int MaxRecent = 10;
-
-    public static WebhookActivity Of(WebhookDelivery delivery) =>
-        delivery.IsDuplicate ? new(0, 1, 0, null, [delivery]) : new(1, 0, 0, null, [delivery]);
-
-    public WebhookActivity Add(WebhookActivity later) =>
-        new(
-            Accepted + later.Accepted,
-            Duplicates + later.Duplicates,
-            Rejected + later.Rejected,
-            later.LastRejection ?? LastRejection,
-            [.. later.Recent.Concat(Recent).OrderByDescending(one => one.Time).Take(MaxRecent)]
-        );
-}
-
 /// <summary>Tenants' webhooks.</summary>
 /// <remarks>
 /// Their signing keys are encrypted and rotated as a <see cref="StoredSecret"/>, which binds them to the webhook's path
@@ -150,5 +119,5 @@ internal sealed class WebhookTable(SqlDatabase database)
     private static WebhookActivity ActivityOf(SqlRow row) =>
         row.TextOrNull("activity") is { } json
             ? JsonSerializer.Deserialize<WebhookActivity>(json)!
-            : new(0, 0, 0, null, []);
+            : new();
 }

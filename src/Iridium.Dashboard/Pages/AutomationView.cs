@@ -1,0 +1,144 @@
+using System.Globalization;
+using Iridium.Actors.Store;
+using static Iridium.Dashboard.Pages.Parts;
+
+namespace Iridium.Dashboard.Pages;
+
+/// <summary>The card of an automation: its switch, what starts it, how it last ran, and what needs attention.</summary>
+internal sealed record AutomationView(Visit Visit, IReadOnlyList<OpenRuns> Open, IReadOnlyList<JobDescription> Jobs)
+{
+    public static async Task<AutomationView> ReadAsync(Visit visit) =>
+        new(visit, await visit.Client.Runs.CountOpenAsync(visit.Cancellation), await visit.Client.Jobs.ListAsync(visit.Cancellation));
+
+    public string TitleOf(Deployment automation) => automation.Name;
+
+    /// <param name="isListed">Whether it is one of many, and links to its own page.</param>
+    public async Task<Html> RenderAsync(Deployment automation, bool isListed)
+    {
+        string name = automation.Name;
+        ListedRun? last = await FindLatestAsync(name, status: null);
+        string page = Visit.Link("automation", ("name", name));
+        Html heading = isListed ? Anchor(page, TitleOf(automation)) : $"{StateOf(automation.State)}";
+        Html state = When(isListed && automation.State != DeploymentState.Active, Badge(StateOf(automation.State), automation.State == DeploymentState.Paused ? "warn" : ""));
+        Html lastRun = last is null
+            ? Muted("Never")
+            : $"""<a href="{RunView.LinkTo(Visit, last)}">{RunsPage.StatusOf(last.Run.Status)}</a> {Time(last.Run.StartedAt)}""";
+        Html facts = $"""
+            {Fact("Runs", Triggers(automation))}{Fact("Last run", lastRun)}{Fact("Next run", NextRun(automation))}
+            {Waiting(name)}
+            """;
+        bool hasSettings = isListed && !automation.Settings.IsEmpty;
+        Html settings = When(hasSettings, $"""<div class="chips">{SettingsForm.Summary(automation.Settings)}</div>""");
+        string edit = Visit.Can(IridiumRoles.Deploy) ? "Edit the code" : "View the code";
+        return $"""
+            <section class="card automation" data-path="{name}" aria-label="{TitleOf(automation)}">
+              <header>{SwitchActions.Render(Visit, automation)}<h2>{heading} {state}</h2><div class="row">
+                {(hasSettings ? LinkButton(page, "Settings", "small") : None)}
+                {LinkButton(Visit.Link("activity", ("automation", name)), "Activity", "small")}
+                {LinkButton(Visit.Link("editor", ("name", name)), edit, "small")}</div></header>
+              <dl class="facts">{facts}</dl><div>{settings}</div>
+              <div class="problems">{await FailuresAsync(automation)}{RunningJobs(name)}{Warnings(automation)}</div>
+            </section>
+            """;
+    }
+
+    private static string StateOf(DeploymentState state) =>
+        state switch
+        {
+            DeploymentState.Active => "On",
+            DeploymentState.Paused => "Paused",
+            _ => "Off",
+        };
+
+    private static Html Triggers(Deployment automation)
+    {
+        IEnumerable<DeploymentTrigger> distinct = automation.Triggers.Select(one => one with { Handler = "" }).Distinct();
+        Html all = Each(distinct, one => $"<div>{Describe(one)}</div>");
+        return all.IsEmpty ? Muted("Only when it is called") : all;
+    }
+
+    private static Html Describe(DeploymentTrigger trigger) =>
+        trigger switch
+        {
+            { EventType: "*" } => $"On every event",
+            { EventType: { } type } => $"On {RunView.TypeOf(type)}",
+            { Every: { } interval } => $"Every {Duration(interval)}",
+            _ => $"{DescribeCron(trigger.Cron!)} {Muted(trigger.TimeZone)}",
+        };
+
+    /// <summary>Says a daily or weekly time in words, and shows any other expression as it is.</summary>
+    private static Html DescribeCron(string cron)
+    {
+        Html literal = $"On the schedule <code>{cron}</code>";
+        if (cron.Split(' ') is not [var minutes, var hours, "*", "*", var days])
+            return literal;
+        string? when = days switch
+        {
+            "*" => "Every day",
+            "1-5" => "Monday to Friday",
+            [>= '0' and <= '7' and var day] => $"Every {(DayOfWeek)((day - '0') % 7)}",
+            _ => null,
+        };
+        bool isTime = TimeOnly.TryParseExact($"{hours}:{minutes}", "H:m", CultureInfo.InvariantCulture, DateTimeStyles.None, out TimeOnly time);
+        return when is not null && isTime ? $"{when} at {time:HH:mm}" : literal;
+    }
+
+    private static Html NextRun(Deployment automation) =>
+        automation switch
+        {
+            { State: DeploymentState.Paused } => Muted("When it is resumed"),
+            { State: DeploymentState.Disabled } => Muted("None while it is off"),
+            { NextOccurrence: { } next } => $"{Period.Clock(next)} ({Time(next)})",
+            { Triggers.IsEmpty: true } => Muted("At the next call"),
+            _ => Muted("At the next event"),
+        };
+
+    private async Task<ListedRun?> FindLatestAsync(string name, RunStatus? status) =>
+        (await Visit.Client.Runs.ListAsync(new RunSelection(1, name, Status: status), Visit.Cancellation)).FirstOrDefault();
+
+    /// <returns>Null if there is none.</returns>
+    public string? CountOf(string name, RunStatus status)
+    {
+        long count = Open.FirstOrDefault(one => one.Deployment == name && one.Status == status)?.Count ?? 0;
+        bool isPartial = Open.Where(one => one.Status == status).Sum(one => one.Count) >= RunTable.MaxCounted;
+        return count == 0 ? null : $"{(isPartial ? "At least " : "")}{Count(count, "run")}";
+    }
+
+    private Html Waiting(string name) => Each([RunStatus.Waiting, RunStatus.Queued], status =>
+        {
+            string link = Visit.Link("activity", ("automation", name), ("status", status));
+            return CountOf(name, status) is { } count ? Fact($"{status}", Anchor(link, count)) : None;
+        });
+
+    private async Task<Html> FailuresAsync(Deployment automation)
+    {
+        string name = automation.Name;
+        if (CountOf(name, RunStatus.Failed) is not { } count || await FindLatestAsync(name, RunStatus.Failed) is not { } latest)
+            return None;
+        string list = Visit.Link("activity", ("automation", name), ("status", RunStatus.Failed));
+        bool isOlder = automation.Version > 1 && automation.DeployedAt > latest.Run.EndedAt;
+        return $"""
+            <div class="notice bad row failures"><div class="grow"><strong>{count} failed</strong>
+              {Muted(isOlder ? $"before version {automation.Version} was deployed" : null)}
+              <div class="clip">{Visit.Wording.Of(latest.Run.Outcome)}</div></div>
+              {LinkButton(list, "Show them", "small")}{RunView.DebugButton(Visit, latest)}{RepairActions.RenderButtons(Visit, name)}</div>
+            """;
+    }
+
+    private Html RunningJobs(string name) =>
+        Each(Jobs.Where(job => job.Deployment == name && job is { Status: JobStatus.Running, Action: JobAction.Retry or JobAction.Redeliver }), job => $"""
+                <div class="notice info"><meter value="{job.Processed}" max="{Math.Max(1, job.Total)}" aria-label="Progress"></meter>
+                  {(job.Action == JobAction.Retry ? "Retrying failed runs" : "Delivering missed events")}:
+                  {job.Processed:N0} of {job.Total:N0}</div>
+                """);
+
+    private Html Warnings(Deployment automation) => Each(automation.Warnings, warning =>
+        {
+            string line = Visit.Link("editor", ("name", automation.Name), ("file", warning.File), ("line", warning.Line));
+            string hint = warning.Hint is null ? "" : $"; {warning.Hint}";
+            return Notice(
+                $"""<strong>Warning</strong> in <a href="{line}">line {warning.Line}</a>: {Visit.Wording.OfService(warning.Message + hint)}""",
+                "warn"
+            );
+        });
+}

@@ -1,0 +1,64 @@
+using static Iridium.Dashboard.Pages.Parts;
+
+namespace Iridium.Dashboard.Pages;
+
+/// <summary>Retries or dismisses all failed runs of an automation, as a batch. A retry is tried on copies first.</summary>
+internal static class RepairActions
+{
+    /// <summary>Each trial is a replay, and the user waits for them all.</summary>
+    private const int MaxTried = 100;
+
+    public static Html RenderButtons(Visit visit, string name)
+    {
+        Html dismiss = Button(
+            visit.Link("repair", ("name", name), ("do", JobAction.Dismiss)),
+            "Dismiss all",
+            $"Give up on all failed runs of {name}? They will not be completed.",
+            "small"
+        );
+        Html retry = AskButton(visit.Link("try-repair", ("name", name)), "Retry all…", "small primary");
+        return When(visit.Can(IridiumRoles.Operate), $"{dismiss}{retry}");
+    }
+
+    public static async Task<Html> AskAsync(Visit visit)
+    {
+        Batch batch = BatchOf(visit, JobAction.Retry);
+        BatchPreview preview = await visit.Client.Jobs.PreviewAsync(batch, dryRun: false, visit.Cancellation);
+        if (preview.Count == 0)
+            return Notice($"No failed run of {visit.Name} can be retried.");
+        if (preview.Count <= MaxTried)
+            preview = await visit.Client.Jobs.PreviewAsync(batch, dryRun: true, visit.Cancellation);
+        JobOutcome[] failing = [.. preview.Trials.Where(trial => trial.Status != JobOutcomeStatus.Succeeded)];
+        Html verdict = failing is [var first, ..]
+            ? Notice(
+                $"""
+                <strong>Tried on copies, {failing.Length:N0} of {preview.Trials.Length:N0} would not get further.</strong>
+                If the cause is in the code, correct it first.<pre>{visit.Wording.Of(first.Detail)}</pre>
+                """,
+                "warn"
+            )
+            : When(!preview.Trials.IsEmpty, Notice($"<strong>Tried on copies, none fails again.</strong> Nothing was changed or sent.", "good"));
+        Html text = $"""
+            <p>Each continues at the step that failed, with the current code. What it has already done is not repeated.</p>
+            {verdict}
+            """;
+        // Each preview has its own key, so a second click starts no second job.
+        string link = visit.Link("repair", ("name", visit.Name), ("do", JobAction.Retry), ("key", Guid.NewGuid()));
+        return Question($"Retry the failed runs of {visit.Name}?", text, Button(link, $"Retry {Count(preview.Count, "run")}", style: "primary"));
+    }
+
+    public static async Task<Html> StartAsync(Visit visit)
+    {
+        JobAction action = visit.Text("do") switch
+        {
+            nameof(JobAction.Retry) => JobAction.Retry,
+            nameof(JobAction.Dismiss) => JobAction.Dismiss,
+            _ => throw new BadHttpRequestException("'do' must be Retry or Dismiss."),
+        };
+        await visit.Client.Jobs.StartAsync(BatchOf(visit, action) with { IdempotencyKey = visit.Text("key") }, visit.Cancellation);
+        return Done($"The failed runs of {visit.Name} are being {(action == JobAction.Retry ? "retried" : "dismissed")}.");
+    }
+
+    private static Batch BatchOf(Visit visit, JobAction action) =>
+        new(action, new ProgramQuery { Deployment = visit.Name, Status = ProgramStatus.Failed, IsShownStatus = true });
+}

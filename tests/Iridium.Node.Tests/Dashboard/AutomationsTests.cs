@@ -1,0 +1,352 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Iridium.Actors;
+using Iridium.Actors.Tenants;
+using Iridium.Dashboard.Web;
+using static Iridium.Node.Tests.Dashboard.BillingHost;
+
+namespace Iridium.Node.Tests.Dashboard;
+
+/// <summary>The three pages of a customer as the server renders them, and the APIs that have the same facts.</summary>
+public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHost>
+{
+    private const string Jargon = @"(?i).{0,40}\b(programs?|instances?|keys?|fuel|deployments?)\b.{0,40}";
+
+    [Fact]
+    public async Task A_customer_has_three_tabs_and_an_operator_can_open_them_for_a_tenant()
+    {
+        await host.PrepareAsync("tabs");
+        using HttpClient customer = await host.LogInAsync("tabs");
+        using HttpClient staff = await host.LogInAsync("*");
+
+        string console = await staff.GetStringAsync("automations?tenant=tabs");
+        string editor = await staff.GetStringAsync(AddressesIn(console, "href").First(link => link.StartsWith("editor", StringComparison.Ordinal)));
+
+        Assert.Equal(" Automations Activity Connections ", TabsOf(await customer.GetStringAsync("./")));
+        Assert.StartsWith(" Overview Runs Events", TabsOf(await staff.GetStringAsync("./?tenant=tabs")));
+        Assert.Contains("automations?tenant=tabs", AddressesIn(await staff.GetStringAsync("./?tenant=tabs"), "href"));
+        Assert.Equal(" Automations Activity Connections ", TabsOf(editor));
+        Assert.Matches("receipts .* On invoice.paid Last run Failed .* 1 run failed .* reminders .* Waiting 2 runs", TextOf(console));
+
+        static string TabsOf(string page) => TextOf(Regex.Match(page, "(?s)<nav.*</nav>").Value);
+    }
+
+    [Fact]
+    public async Task A_timeline_says_what_each_run_did_and_why_nothing_happened()
+    {
+        IridiumClient client = await host.PrepareAsync("story");
+        using HttpClient http = await host.LogInAsync("story");
+        await client.GetDeploymentHandle("receipts").SetStateAsync(DeploymentState.Paused);
+        await PublishAsync(client, "invoice.paid", 10);
+
+        Assert.Matches(
+            @"invoice.created .* reminders .* Waits until .* await asyncio.sleep.* invoice.paid .* KeyError: 'AT'.*"
+                + @"Did billing.send_mail\('story7@example.com', 'Your invoice'\).* Read billing.is_paid\('invoice-7'\) → True",
+            await ReadAsync("invoice-7")
+        );
+        Assert.Matches(
+            "No automation handles this event.* changed and sent nothing.* 18 if event.data.amount < MINIMUM: 19 return $",
+            await ReadAsync("invoice-8")
+        );
+        Assert.Contains("Printed Booked invoice-9", await ReadAsync("invoice-9"));
+        Assert.Contains("reminders was added after this event. Deliver now", await ReadAsync("invoice-6"));
+        Assert.Contains("It has not started, because the automation is paused.", await ReadAsync("invoice-10"));
+        Assert.Contains("Did you mean: invoice-7", await ReadAsync("invoice 7"));
+
+        await client.GetDeploymentHandle("receipts").SetStateAsync(DeploymentState.Disabled);
+        await PublishAsync(client, "invoice.paid", 11);
+        Assert.Contains("The automation was turned off.", await ReadAsync("invoice-10"));
+        Assert.Contains("receipts is turned off.", await ReadAsync("invoice-11"));
+        await client.GetDeploymentHandle("receipts").SetStateAsync(DeploymentState.Active);
+        Assert.Contains("receipts was turned off at the time.", await ReadAsync("invoice-11"));
+
+        // The page, followed by the parts that its script loads.
+        async Task<string> ReadAsync(string subject)
+        {
+            string html = await http.GetStringAsync($"activity?subject={subject}");
+            foreach (string part in AddressesIn(html, "data-part"))
+                html += await http.GetStringAsync(part);
+            return TextOf(html);
+        }
+    }
+
+    [Fact]
+    public async Task A_run_has_only_its_own_steps_although_it_shares_its_variables_and_a_timer_joins_the_timeline()
+    {
+        const string Source = """
+            import asyncio
+            from billing import send_mail
+            from iridium import on, send
+            paid = asyncio.Event()
+            @on("invoice.created", per="subject")
+            async def watch(event):
+                await paid.wait()
+                send_mail("a", "watched")
+            @on("invoice.paid", per="subject")
+            def note(event):
+                send_mail("b", "noted")
+                paid.set()
+                send(close, after=0.01)
+            def close():
+                send_mail("c", "closed")
+            """;
+        IridiumClient client = host.Application.Acme.ForTenant("shared");
+        using HttpClient http = await host.LogInAsync("shared");
+        await client.DeployAsync("watch", new ProgramSource(Source, "watch.py"));
+        await PublishAsync(client, "invoice.created", 1);
+        await PublishAsync(client, "invoice.paid", 1);
+        await UntilAsync(client, RunStatus.Succeeded, 3);
+
+        Assert.Equal(
+            ["Line     await paid.wait()", "Wait await paid.wait()", "Line     send_mail(\"a\", \"watched\")", "Effect billing.send_mail('a', 'watched')"],
+            await StepsOfAsync("watch")
+        );
+        Assert.Equal(["Line     send_mail(\"c\", \"closed\")", "Effect billing.send_mail('c', 'closed')"], await StepsOfAsync("close"));
+        Assert.Matches(@"invoice.paid .* Timer close\(\)", TextOf(await http.GetStringAsync("activity?subject=invoice-1")));
+
+        async Task<IEnumerable<string>> StepsOfAsync(string function)
+        {
+            RunDescription run = await client.ListRunsAsync(new() { Program = "watch/invoice-1" }).SingleAsync(one => one.Function == function);
+            return (await client.ListRunStepsAsync(run.Number)).Select(step => $"{step.Kind} {step.Text}");
+        }
+    }
+
+    [Fact]
+    public async Task The_http_api_has_what_the_pages_show()
+    {
+        await host.PrepareAsync("api");
+        using HttpClient http = await host.LogInAsync("api", "read");
+
+        JsonElement waiting = (await GetAsync("runs?subject=invoice-7&status=waiting")).GetProperty("items")[0];
+        JsonElement steps = await GetAsync($"runs/{waiting.GetProperty("number")}/steps");
+        JsonElement newest = await GetAsync("events?type=invoice.paid&newestFirst=true&limit=1");
+        JsonElement older = await GetAsync($"events?type=invoice.paid&newestFirst=true&limit=1&after={newest.GetProperty("next")}");
+        JsonElement declared = (await GetAsync("event-types")).GetProperty("items")[0];
+
+        TimeSpan wait = waiting.GetProperty("waitsUntil").GetDateTimeOffset() - waiting.GetProperty("startedAt").GetDateTimeOffset();
+        Assert.Equal(7, Math.Round(wait.TotalDays));
+        Assert.StartsWith("await asyncio.sleep", waiting.GetProperty("waitingLine").GetString());
+        Assert.Contains("billing.send_mail('api7@example.com', 'Your invoice')", steps.EnumerateArray().Select(step => $"{step.GetProperty("text")}"));
+        Assert.Equal(["invoice-7", "invoice-9"], new[] { newest, older }.Select(page => $"{page.GetProperty("items")[0].GetProperty("subject")}"));
+        Assert.Contains("event.data.amount", declared.GetProperty("firstScript").GetString());
+        Assert.Equal("api.example.com", $"{(await GetAsync("grants")).GetProperty("httpHosts")[0]}");
+        Assert.Equal(HttpStatusCode.NotFound, (await http.GetAsync("../api/runs/0/steps")).StatusCode);
+        using HttpClient rival = await host.LogInAsync("rival", "read");
+        Assert.Equal(HttpStatusCode.NotFound, (await rival.GetAsync($"../api/runs/{waiting.GetProperty("number")}/steps")).StatusCode);
+
+        Task<JsonElement> GetAsync(string path) => http.GetFromJsonAsync<JsonElement>($"../api/{path}");
+    }
+
+    [Fact]
+    public async Task Each_first_script_deploys_without_a_warning_and_handles_its_event()
+    {
+        IridiumClient client = host.Application.Acme.ForTenant("first");
+
+        foreach (EventDeclaration declared in client.ListEventTypes())
+        {
+            Deployment deployed = await client.DeployAsync(declared.Type.Replace('.', '-'), new ProgramSource(declared.FirstScript, "first.py"));
+            Assert.Empty(deployed.Warnings);
+            await PublishAsync(client, declared.Type, 1);
+        }
+
+        await UntilAsync(client, RunStatus.Succeeded, 3);
+    }
+
+    /// <summary>It follows every link, part and question, so a page that is added later is covered too.</summary>
+    [Fact]
+    public async Task Nothing_that_a_customer_can_reach_says_program_instance_key_or_fuel()
+    {
+        const string Careless = """
+            import socket
+            from iridium import on, schedule
+            seen = 0
+            @on("invoice.voided")
+            def count(event):
+                global seen
+                seen += 1
+                while True: pass
+            @on("invoice.created")
+            def report(event): print(seen)
+            def tick(): pass
+            schedule(tick, every=3600)
+            """;
+        IridiumClient client = await host.PrepareAsync("words");
+        using HttpClient http = await host.LogInAsync("words", "admin");
+        await host.Application.Tenants.SetLimitsAsync("words", new TenantLimits { MaxFuelPerCall = 500_000 });
+        string endless = Careless.Replace("import socket", "");
+        await client.DeployAsync("careless", new ProgramSource(endless, "careless.py"), new() { SkipPlan = true });
+        await client.DeployAsync("receipts", new ProgramSource(Receipts + "\n# Again", "receipts.py"));
+        await client.SetWebhookAsync("bank", new WebhookOptions { Verify = "stripe", Keys = ["whsec_1"] });
+        await PublishAsync(client, "invoice.voided", 9);
+        await UntilAsync(client, RunStatus.Failed, 2);
+        HashSet<string> seen = [];
+        List<string> found = [];
+        Queue<(string Address, string? Source)> pending = new(
+            [
+                ("./", null),
+                ("automation?name=missing", null),
+                ("editor?name=missing&version=3", null),
+                ("check?name=careless", Careless),
+                ("check?name=careless", Careless.Replace("\"invoice.voided\"", "\"invoice.voided\", serial=True")),
+                ("plan?name=reminders&version=1", Reminders.Replace("Your invoice", "Your bill")),
+                ("plan?name=reminders&version=1", Reminders.Replace("< MINIMUM", "< 1 / 0")),
+                ("plan?name=reminders&version=1", "1 / 0"),
+                ("plan?name=fresh&version=0", Receipts),
+                ("plan?name=receipts&version=0", Receipts),
+                ("deploy?name=reminders&version=7", Receipts),
+                ("try?name=careless", endless),
+                ("try-retry?name=reminders/invoice-8", ""),
+                ("try-retry?name=reminders/invoice-0", ""),
+                ("set-webhook", ""),
+                ("set-secret", ""),
+            ]
+        );
+
+        while (pending.TryDequeue(out (string Address, string? Source) next))
+        {
+            using HttpResponseMessage response = await (
+                next.Source is null ? http.GetAsync(next.Address) : http.PostAsync(next.Address, Form(("source", next.Source), ("since", "24h")))
+            );
+            string html = await response.Content.ReadAsStringAsync();
+            string labels = string.Join(" | ", AddressesIn(html, "title|aria-label|placeholder|data-confirm"));
+            found.AddRange(Regex.Matches(TextOf(html) + labels, Jargon).Select(match => $"{next.Address}: {match.Value}"));
+            // The debugger's own links lead to the same page at countless positions.
+            IEnumerable<string> links = AddressesIn(html, "href|data-part|data-source").Where(link => !Regex.IsMatch(link, "^(assets|#|/)|[?&]at="));
+            foreach (string link in links.Where(seen.Add))
+                pending.Enqueue((link, null));
+            foreach (string question in AddressesIn(html, "action|formaction").Where(link => Regex.IsMatch(link, "^(try-|rollback-plan)") && seen.Add(link)))
+                pending.Enqueue((question, ""));
+        }
+
+        Assert.True(found.Count == 0, string.Join('\n', found.Distinct()));
+        string[] expected = ["connections", "debug", "editor", "steps", "try-redeliver", "try-repair", "try-retry", "try-switch", "rollback-plan"];
+        Assert.Empty(expected.Except(seen.Select(link => link.Split('?')[0])));
+    }
+
+    [Theory]
+    [InlineData("Its instance has ended.", "Its automation has ended.")]
+    [InlineData("The deployment 'program' has no program.py", "The automation 'program' has no program.py")]
+    [InlineData("2 instances are waiting in instance()", "2 runs are waiting in instance()")]
+    public void The_console_translates_the_words_of_the_service_and_not_those_of_the_customer(string text, string plain)
+    {
+        var wording = new Wording(isForOperator: false, isForConsole: true);
+
+        Assert.Equal((plain, text), (wording.OfService(text), wording.Of(text)));
+    }
+
+    [Fact]
+    public async Task The_pages_load_while_the_worker_is_busy_and_requests_wait_for_it()
+    {
+        IridiumClient client = await host.PrepareAsync("busy");
+        using HttpClient http = await host.LogInAsync("busy");
+        Tenant tenant = client.Context.Node.Current!.Tenants["busy"];
+        string steps = AddressesIn(await http.GetStringAsync("activity?subject=invoice-7"), "data-part")[0];
+        int turns = tenant.ToolRequests.CurrentCount;
+        for (int turn = 0; turn < turns; turn++)
+            await tenant.ToolRequests.WaitAsync();
+        // These take all of the tenant's places for costly requests, and keep them.
+        Task<string>[] replays = [.. Enumerable.Range(0, RequestAccount.MaxCostly).Select(_ => http.GetStringAsync(steps))];
+        await Poll.UntilAsync(() => Task.FromResult(tenant.Requests.Costly.GetStatistics()!.CurrentAvailablePermits == 0));
+
+        foreach (string page in (string[])["automations", "automation?name=reminders", "activity", "activity?subject=invoice-7", "activity?status=Waiting", "connections"])
+            await http.GetStringAsync(page);
+
+        Assert.DoesNotContain(replays, replay => replay.IsCompleted);
+        tenant.ToolRequests.Release(turns);
+        Assert.All(await Task.WhenAll(replays), html => Assert.Contains("Your invoice", html));
+    }
+
+    [Fact]
+    public async Task The_switch_says_what_it_cancels_or_releases_and_follows_the_roles()
+    {
+        IridiumClient client = await host.PrepareAsync("switch");
+        using HttpClient owner = await host.LogInAsync("switch"),
+            staff = await host.LogInAsync("switch", "read,operate"),
+            author = await host.LogInAsync("switch", "read,deploy");
+
+        Assert.EndsWith("Cancel Turn off and cancel 2 runs Pause ", await AskAsync(owner, "reminders"));
+        Assert.EndsWith("Cancel Turn off ", await AskAsync(owner, "receipts"));
+        Assert.EndsWith("Cancel Pause ", await AskAsync(staff, "reminders"));
+        Assert.EndsWith("Cancel Turn off and cancel 2 runs ", await AskAsync(author, "reminders"));
+        Assert.Equal(HttpStatusCode.Forbidden, await SwitchAsync(staff, "Disabled"));
+        Assert.Equal(HttpStatusCode.Forbidden, await SwitchAsync(author, "Paused"));
+        Assert.Equal(HttpStatusCode.OK, await SwitchAsync(staff, "Paused"));
+        await PublishAsync(client, "invoice.created", 10);
+        Assert.EndsWith("Turn off and cancel 3 runs Resume and release 3 runs ", await AskAsync(owner, "reminders"));
+        Assert.Equal(HttpStatusCode.OK, await SwitchAsync(author, "Disabled"));
+        await UntilAsync(client, RunStatus.Cancelled, 3);
+        Assert.Equal(HttpStatusCode.Forbidden, await SwitchAsync(staff, "Active"));
+
+        static async Task<string> AskAsync(HttpClient http, string name) =>
+            TextOf(await (await http.PostAsync($"try-switch?name={name}", Form())).Content.ReadAsStringAsync());
+
+        static async Task<HttpStatusCode> SwitchAsync(HttpClient http, string state) =>
+            (await http.PostAsync($"switch?name=reminders&to={state}", Form())).StatusCode;
+    }
+
+    [Fact]
+    public async Task A_reader_sees_no_form_that_changes_anything_and_no_address_that_is_a_credential()
+    {
+        IridiumClient client = await host.PrepareAsync("reader");
+        WebhookDescription open = await client.SetWebhookAsync("open", new WebhookOptions { Verify = "none" });
+        await client.Secrets.SetAsync("crm", "0123456789", new SecretUse { Host = "api.example.com", Query = "token" });
+        using HttpClient reader = await host.LogInAsync("reader", "read");
+        using HttpClient owner = await host.LogInAsync("reader");
+
+        foreach (string page in (string[])["automations", "automation?name=reminders", "activity?subject=invoice-7", "activity?subject=invoice-6", "activity?automation=receipts&status=Failed", "connections"])
+        {
+            Assert.Contains("method=\"post\"", await owner.GetStringAsync(page));
+            Assert.DoesNotMatch("method=\"post\"|New automation|Start a script|/hooks/", await reader.GetStringAsync(page));
+        }
+        Assert.Contains(open.Url!, await owner.GetStringAsync("connections"));
+    }
+
+    [Fact]
+    public async Task The_form_saves_each_type_of_setting_and_names_a_wrong_value()
+    {
+        const string Source = """
+            from decimal import Decimal
+            from typing import Literal
+            from iridium import setting
+            TEXT: str = setting("a", "Text")
+            COUNT: int = setting(1, "How many")
+            RATE: float = setting(0.5, "Rate")
+            FEE: Decimal = setting(Decimal("1.50"), "Fee")
+            LOUD: bool = setting(True, "Loud")
+            SIZE: Literal[1, 2] = setting(1, "Size")
+            DAYS: list[int] = setting([1], "Days")
+            WAYS: list[Literal["mail", "sms"]] = setting(["sms"], "Ways")
+            def read(): return repr([TEXT, COUNT, RATE, FEE, LOUD, SIZE, DAYS, WAYS])
+            """;
+        IridiumClient client = host.Application.Acme.ForTenant("types");
+        using HttpClient http = await host.LogInAsync("types");
+        await client.DeployAsync("all", new ProgramSource(Source, "all.py"));
+        (string, string)[] fields =
+        [
+            ("setting:TEXT", DashboardHost.Hostile[..3]),
+            ("setting:RATE", ".25"),
+            ("setting:FEE", "2.10"),
+            ("setting:LOUD", ""),
+            ("setting:SIZE", "2"),
+            ("setting:DAYS", "3\r\n\r\n14"),
+            ("setting:WAYS", "\"mail\""),
+            ("setting:WAYS", "\"sms\""),
+        ];
+
+        using HttpResponseMessage wrong = await http.PostAsync("settings?name=all&version=1", Form([.. fields, ("setting:COUNT", "1.5")]));
+        (await http.PostAsync("settings?name=all&version=1", Form([.. fields, ("setting:COUNT", "1")]))).EnsureSuccessStatusCode();
+
+        Assert.Contains("\"How many\" needs a whole number", TextOf(await wrong.Content.ReadAsStringAsync()));
+        Assert.Equal(
+            """['\'">', 1, 0.25, Decimal('2.10'), False, 2, [3, 14], ['sms', 'mail']]""",
+            await client.GetProgram("all").CallAsync<string>("read", [])
+        );
+        Assert.Contains("keeps the deadline of the wait that it has begun", TextOf(await http.GetStringAsync("automation?name=all")));
+        Assert.Equal(HttpStatusCode.Conflict, (await http.PostAsync("settings?name=all&version=1", Form(("setting:COUNT", "2")))).StatusCode);
+    }
+
+    private static FormUrlEncodedContent Form(params (string Name, string Value)[] fields) =>
+        new(fields.Select(field => KeyValuePair.Create(field.Name, field.Value)));
+}
