@@ -48,6 +48,11 @@ internal sealed class CloudEventReader(ApiRequest request)
         if (IsBinary)
             return ReadHeaders(key) with { Data = await ReadDataAsync() };
         using JsonDocument? body = await ReadJsonAsync();
+        if (body?.RootElement.ValueKind == JsonValueKind.Array)
+            throw ApiProblem.BadRequest(
+                "An event must be a JSON object with a type. "
+                    + "Send an array of events with 'Content-Type: application/cloudevents-batch+json'."
+            );
         return ReadEnvelope(body?.RootElement ?? default, key);
     }
 
@@ -87,8 +92,7 @@ internal sealed class CloudEventReader(ApiRequest request)
     {
         if (envelope.ValueKind != JsonValueKind.Object)
             throw ApiProblem.BadRequest(
-                "An event must be a JSON object with a type. "
-                    + "Send an array of events with 'Content-Type: application/cloudevents-batch+json'."
+                """An event must be a JSON object with a type, such as {"type": "ticket.created"}."""
             );
         RequireWholeCharacters(envelope, "");
         try

@@ -29,7 +29,7 @@ public sealed class FakeHttpTests
     public void The_clients_can_be_extended_and_never_replace_or_ignore_silently()
     {
         const string Tests = """
-            import json, httpx, pytest, requests
+            import json, httpx, pytest, requests, traceback
             from unittest import mock
             from requests.packages.urllib3.util.retry import Retry
             from iridium import call, http
@@ -72,6 +72,18 @@ public sealed class FakeHttpTests
                 with pytest.raises(NotImplementedError, match="always verifies"):
                     session.get("https://a")
 
+            def test_transports():
+                class Own(httpx.BaseTransport): pass
+                def connect(transport: httpx.BaseTransport | httpx.AsyncBaseTransport | None = None):
+                    return httpx.Client(transport=transport)
+                connect(httpx.HTTPTransport(retries=1))
+                with pytest.raises(NotImplementedError, match="transport="):
+                    connect(Own())
+
+            def test_names_of_errors():
+                assert traceback.format_exception_only(httpx.ReadTimeout("late")) == ["httpx.ReadTimeout: late\n"]
+                assert {kind.__module__ for kind in httpx.HTTPStatusError.__mro__} == {"httpx", "builtins"}
+
             def test_patch():
                 with mock.patch("requests.get", return_value=requests.codes.not_found):
                     assert requests.get(requests.utils.quote("a b")) == 404
@@ -79,7 +91,7 @@ public sealed class FakeHttpTests
 
         TestOutcome[] outcomes = [.. PythonTests.Compile(Tests).Run(host: PythonHost.Default.WithVirtualTime())];
 
-        Assert.Equal(6, outcomes.Length);
+        Assert.Equal(8, outcomes.Length);
         Assert.All(outcomes, outcome => Assert.True((outcome.Traceback ?? outcome.Message) is null, outcome.Traceback));
     }
 

@@ -37,7 +37,12 @@ class Limits:
         self.keepalive_expiry = keepalive_expiry
 
 
-class HTTPTransport:
+# Scripts name these in annotations. A client rejects every transport but HTTPTransport.
+class BaseTransport: pass
+class AsyncBaseTransport: pass
+
+
+class HTTPTransport(BaseTransport, AsyncBaseTransport):
     def __init__(self, *, retries=0, verify=True, cert=None, proxy=None, uds=None, local_address=None, http2=False,
                  limits=None, trust_env=True):
         _reject_connection_options(verify, cert=cert, proxy=proxy, uds=uds, local_address=local_address)

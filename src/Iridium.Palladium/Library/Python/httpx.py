@@ -1,8 +1,8 @@
 # The API of the package httpx, on top of iridium.http. HttpClientsTests compares it with the original.
 from http import HTTPStatus as codes
 
-from httpx._client import (_VERSION as __version__, USE_CLIENT_DEFAULT, AsyncClient, AsyncHTTPTransport, Auth, BasicAuth,
-                           Client, HTTPTransport, Limits, Timeout)
+from httpx._client import (_VERSION as __version__, USE_CLIENT_DEFAULT, AsyncBaseTransport, AsyncClient,
+                           AsyncHTTPTransport, Auth, BaseTransport, BasicAuth, Client, HTTPTransport, Limits, Timeout)
 from httpx._exceptions import (CloseError, ConnectError, ConnectTimeout, CookieConflict, DecodingError, HTTPError,
                                HTTPStatusError, InvalidURL, LocalProtocolError, NetworkError, PoolTimeout,
                                ProtocolError, ProxyError, ReadError, ReadTimeout, RemoteProtocolError, RequestError,

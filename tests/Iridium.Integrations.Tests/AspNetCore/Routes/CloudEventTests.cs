@@ -108,6 +108,8 @@ public sealed class CloudEventTests(TestApplication app) : IClassFixture<TestApp
     [InlineData("'utf-8'", "text/plain", "Jörg", "ce-type: a")]
     [InlineData("'runes'", "text/plain; charset=runes", "a", "ce-type: a")]
     [InlineData("array", Batch, """{"type": "a"}""")]
+    [InlineData("cloudevents-batch+json", "application/json", """[{"type": "a"}]""")]
+    [InlineData("index 0 of the batch: An event must be a JSON object with a type, such as", Batch, "[null]")]
     public async Task An_error_names_its_field(
         string field,
         string contentType,
