@@ -9,5 +9,8 @@ internal readonly struct SemaphoreTurn(SemaphoreSlim semaphore) : IDisposable
         return new SemaphoreTurn(semaphore);
     }
 
+    /// <returns>Null if it would have to wait.</returns>
+    public static SemaphoreTurn? TryTake(SemaphoreSlim semaphore) => semaphore.Wait(0) ? new(semaphore) : null;
+
     public void Dispose() => semaphore.Release();
 }

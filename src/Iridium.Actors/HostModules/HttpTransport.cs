@@ -219,6 +219,7 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
         );
     }
 
+    /// <exception cref="HostException">That is unknown, and any address could be the node's.</exception>
     private async Task<bool> IsOfNodeAsync(
         string tenant,
         IPAddress address,
@@ -237,8 +238,14 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
             return true;
         foreach (string host in listening.Select(one => one.Address.Host).OfType<string>().Distinct())
         {
-            if ((await ResolveAsync(tenant, host, cancellationToken).ConfigureAwait(false)).Contains(address))
+            IPAddress[] ofNode = await ResolveAsync(tenant, host, cancellationToken).ConfigureAwait(false);
+            if (ofNode.Contains(address))
                 return true;
+            if (ofNode.Length == 0)
+                throw HostException.As(
+                    HttpFailure.NotConnected,
+                    $"{port} is a port of a node whose address cannot be looked up at the moment; try again"
+                );
         }
         return false;
     }

@@ -14,6 +14,11 @@ internal sealed class NameLookups(Func<string, IPAddress[]> resolve)
 {
     public const int MaxPerTenant = 16;
 
+    /// <summary>The threads that any tenant can take. While they are all blocked, each tenant has only one.</summary>
+    public const int MaxShared = 128;
+
+    private readonly SemaphoreSlim _shared = new(MaxShared);
+    private readonly KeyedTurns _reserved = new(1);
     private readonly KeyedTurns _ofTenant = new(MaxPerTenant);
 
     /// <summary>Many requests to one slow name must leave room for the tenant's other names.</summary>
@@ -34,6 +39,9 @@ internal sealed class NameLookups(Func<string, IPAddress[]> resolve)
     {
         using var ofName = await _ofName.TakeAsync($"{tenant}/{host}", cancellationToken).ConfigureAwait(false);
         using var ofTenant = await _ofTenant.TakeAsync(tenant, cancellationToken).ConfigureAwait(false);
+        // Nobody waits for a shared thread, or a few tenants with silent servers would hold up all others.
+        using IDisposable thread = SemaphoreTurn.TryTake(_shared)
+            ?? (IDisposable)await _reserved.TakeAsync(tenant, cancellationToken).ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
         try
         {

@@ -1,6 +1,10 @@
 using System.Collections.Concurrent;
 using System.Net;
+using Akka.Actor;
 using Iridium.Actors.HostModules;
+using Iridium.Actors.Membership;
+using Iridium.Actors.Protocol;
+using Iridium.Actors.Tenants;
 
 namespace Iridium.Actors.Tests.HostModules;
 
@@ -46,6 +50,44 @@ public sealed class NameLookupTests : IDisposable
 
         _answers.Set();
         await slow;
+    }
+
+    [Fact]
+    public async Task Many_tenants_block_few_threads_and_another_still_has_one()
+    {
+        const int Tenants = 32;
+        Task slow = Task.WhenAll(
+            from tenant in Enumerable.Range(0, Tenants)
+            from name in Enumerable.Range(0, NameLookups.MaxPerTenant)
+            select FindAsync($"evil{tenant}", $"{name}.slow")
+        );
+        await TestNode.Until(() => _started.Count >= NameLookups.MaxShared + Tenants / 2);
+
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(name => FindAsync("good", $"{name}.test")));
+
+        Assert.InRange(_started.Count(lookup => lookup.Host.EndsWith(".slow")), 0, NameLookups.MaxShared + Tenants);
+        _answers.Set();
+        await slow;
+    }
+
+    [Fact]
+    public async Task The_ports_of_a_node_whose_name_is_not_found_stay_closed()
+    {
+        var address = IPAddress.Parse("93.184.216.34");
+        var network = new HttpNetwork { Resolve = host => host == "api.test" ? [address] : [] };
+        using var transport = new HttpTransport(new HttpOptions(), network);
+        var grants = new GrantCheck("acme", new Grants { HttpHosts = ["api.test:2254", "api.test:80"] }, new Grants());
+        var cluster = new ClusterView(
+            new Peer(new NodeProfile(1, "one", []), Address.Parse("akka.tcp://iridium@one.test:2254"), ActorRefs.Nobody)
+        );
+
+        var refusal = await Assert.ThrowsAsync<Palladium.HostException>(() => FindAsync("http://api.test:2254"));
+
+        Assert.Contains("port of a node", refusal.Message);
+        Assert.Equal([address], await FindAsync("http://api.test"));
+
+        Task<IPAddress[]> FindAsync(string url) =>
+            transport.FindAddressesAsync("acme", new Uri(url), grants, cluster, default);
     }
 
     [Fact]
