@@ -421,7 +421,11 @@ internal sealed class Importer(
             );
             return;
         }
-        _session.Settings = settings.ToSettings(reader.Rules.Summary.Tenant, tenant, OperatorKeys, _omissions);
+        ArchiveSummary summary = reader.Rules.Summary;
+        _session.Settings = settings.ToSettings(summary.Tenant, tenant, OperatorKeys, _omissions) with
+        {
+            ExportedAt = summary.ExportedAt,
+        };
         (_session.Quotas, _programLimits) = limitsWith(_session.Settings);
         reader.MaxRecordBytes = FindMaxRecordBytes();
     }

@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using Google.Protobuf;
 using Iridium.Actors.Archives;
+using Iridium.Actors.Store;
 
 namespace Iridium.Actors.Tests.Archives;
 
@@ -316,6 +317,27 @@ public sealed class ImportTests : IAsyncLifetime
         await AssertEmptyAsync();
         Assert.Equal(Many, (await _node.Client.ImportAsync(archive)).Archive.Programs);
         await _node.AssertIntactAsync();
+    }
+
+    /// <summary>Otherwise a failover that loses the last piece would publish a truncated image.</summary>
+    [Fact]
+    public async Task Each_transaction_of_a_large_image_is_checked_against_the_count_of_the_import()
+    {
+        byte[] image = new byte[7 << 20];
+        new Random(1).NextBytes(image);
+        var batch = new ImportBatch();
+        batch.Blobs.Add((BlobHash.Of(image), image));
+        await using var session = new ImportSession(_node.Services.Session.Store!.Database, "large", new());
+        await session.BeginAsync(default);
+
+        await session.StageAsync(batch, default);
+
+        Assert.InRange(_store.Scalar("SELECT steps FROM iridium_pause"), 4, 100);
+        _store.Execute("UPDATE iridium_pause SET steps = steps - 1");
+        Assert.Contains(
+            "lost a part",
+            (await Assert.ThrowsAsync<ProgramRejectedException>(session.PublishAsync)).Message
+        );
     }
 
     [Fact]

@@ -62,7 +62,8 @@ public sealed class TokenTests : StoreTest
         IssuedToken elsewhere = await Tokens.CreateAsync("elsewhere", IridiumRoles.Call, Tenant);
         TenantSettings old = await TenantSettings.ReadAsync(Store, (await Store.Tenants.FindAsync(Tenant))!);
         await Tokens.RevokeAsync(here.Token.Id);
-        await MoveBackAsync(old with { Tokens = [.. old.Tokens.Where(one => one.Token.Name != "elsewhere")] });
+        TokenRecord[] others = [.. old.Tokens.Where(one => one.Token.Name != "elsewhere")];
+        await MoveBackAsync(old with { Tokens = others, ExportedAt = Now.AddHours(1) });
 
         List<string> omissions = await MoveBackAsync(old);
 
@@ -70,13 +71,30 @@ public sealed class TokenTests : StoreTest
         Assert.Null(await Tokens.ValidateAsync(here.Secret));
         Assert.Null(await Tokens.ValidateAsync(elsewhere.Secret));
         Assert.Equal(2, omissions.Count);
+    }
 
-        async Task<List<string>> MoveBackAsync(TenantSettings settings)
-        {
-            await DeleteTenantAsync();
-            return await Store.Database.WriteAsync("test", async write =>
-                await settings.WriteAsync(write, await TenantTable.CreateAndLockAsync(write, Tenant))
-            );
-        }
+    [Fact]
+    public async Task An_old_move_leaves_newer_tokens_invalid_until_their_own_move_is_imported()
+    {
+        await Tokens.CreateAsync("old", IridiumRoles.Call, Tenant);
+        TenantDescription tenant = (await Store.Tenants.FindAsync(Tenant))!;
+        TenantSettings old = await TenantSettings.ReadAsync(Store, tenant) with { ExportedAt = Now };
+        var later = new IridiumTokens(Store, new Clock(Now.AddHours(1)));
+        IssuedToken newer = await later.CreateAsync("newer", IridiumRoles.Call, Tenant);
+        TenantSettings current = await TenantSettings.ReadAsync(Store, tenant) with { ExportedAt = Now.AddHours(2) };
+
+        await MoveBackAsync(old);
+        Assert.Null(await Tokens.ValidateAsync(newer.Secret));
+
+        Assert.Empty(await MoveBackAsync(current));
+        Assert.NotNull(await Tokens.ValidateAsync(newer.Secret));
+    }
+
+    private async Task<List<string>> MoveBackAsync(TenantSettings settings)
+    {
+        await DeleteTenantAsync();
+        return await Store.Database.WriteAsync("test", async write =>
+            await settings.WriteAsync(write, await TenantTable.CreateAndLockAsync(write, Tenant))
+        );
     }
 }

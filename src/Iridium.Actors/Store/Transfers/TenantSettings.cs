@@ -13,6 +13,9 @@ internal sealed record TenantSettings(
     IReadOnlyList<StoredSecret> Webhooks
 )
 {
+    /// <summary>When they were read. They say nothing of the tokens that were created later.</summary>
+    public DateTimeOffset? ExportedAt { get; init; }
+
     public static async Task<TenantSettings> ReadAsync(ProgramStore store, TenantDescription tenant)
     {
         IReadOnlyList<StoredRateLimit> rates = await store.RateLimits.ListAsync().ConfigureAwait(false);
@@ -69,8 +72,12 @@ internal sealed record TenantSettings(
                 $"The token '{token.Token.Name}' has been revoked here, or is another tenant's. Create a new one."
             );
         // Those that have not come back were revoked elsewhere, and an older archive must not revive them either.
+        // A token that is newer than the archive stays invalid, until the archive that has it is imported.
         transaction.Add(
-            $"UPDATE iridium_token SET state = 'revoked' WHERE tenant = {own.Name} AND state = 'tenant_deleted'"
+            $"""
+            UPDATE iridium_token SET state = 'revoked' WHERE tenant = {own.Name} AND state = 'tenant_deleted'
+                {SqlText.If(ExportedAt is not null, $"AND created_at <= {ExportedAt}")}
+            """
         );
         if (Secrets.Count > 0 && own.Isolation is { Kind: IsolationKind.Shared })
             throw SecretTable.SharedWorker(own.Name);
