@@ -9,6 +9,11 @@ namespace Iridium.Actors;
 /// </remarks>
 internal static class OfflineChain
 {
+    /// <summary>Whether Akka.Remote, which takes no policy, downloads issuers on a system that can prevent it.</summary>
+    /// <remarks>Only the application can set this limit, because it applies to the whole process.</remarks>
+    public static bool LacksDownloadLimit =>
+        OperatingSystem.IsLinux() && $"{AppContext.GetData("System.Security.Cryptography.AiaDownloadLimit")}" != "0";
+
     public static X509ChainPolicy CreatePolicy(X509RevocationMode revocation = X509RevocationMode.NoCheck) =>
         new() { DisableCertificateDownloads = true, RevocationMode = revocation };
 }

@@ -255,4 +255,13 @@ internal static partial class Log
         long updated,
         long behind
     );
+
+    [LoggerMessage(
+        84,
+        LogLevel.Warning,
+        "Whoever reaches the cluster's port can make this process fetch any URL, by naming it in a certificate. Add "
+            + "<RuntimeHostConfigurationOption Include=\"System.Security.Cryptography.AiaDownloadLimit\" "
+            + "Value=\"0\" /> to the application's project file"
+    )]
+    public static partial void CertificatesCauseDownloads(this ILogger logger);
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Akka.Actor;
 using Iridium.Actors.Activations;
+using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Events;
 using Iridium.Actors.Membership;
 using Iridium.Actors.Node;
@@ -68,6 +69,10 @@ internal sealed class NodeFactory(ClientContext clients, ILogger logger, IServic
                 "WithStoreDowning() and WithStoreMembership() need a store. Call UsePostgreSql() or UseSqlite()."
             );
         }
+        if (
+            OfflineChain.LacksDownloadLimit && system.Settings.Config.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl")
+        )
+            logger.CertificatesCauseDownloads();
         NodeServices node = Start(system, cluster);
         system.RegisterOnTermination(node.Workers.Dispose);
         AddShutdownTasks(system, node, cluster.IsDowningProvider);

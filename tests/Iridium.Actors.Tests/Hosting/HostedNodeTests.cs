@@ -13,6 +13,17 @@ public sealed class HostedNodeTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
+    [Theory, InlineData("on"), InlineData("off")]
+    public async Task An_application_is_warned_if_a_certificate_at_its_port_can_cause_a_download(string tls)
+    {
+        await using TestNode node = await TestNode.StartAsync(
+            null,
+            hocon: $"akka.remote.dot-netty.tcp.enable-ssl = {tls}"
+        );
+
+        Assert.Equal(tls == "on" && OperatingSystem.IsLinux(), node.Log.Any(line => line.Contains("AiaDownloadLimit")));
+    }
+
     [Fact]
     [Trait("Category", "Long")]
     public async Task Two_applications_run_each_others_scripts_and_keep_their_own_messages()

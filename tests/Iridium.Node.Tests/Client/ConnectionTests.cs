@@ -7,9 +7,13 @@ using System.Text.RegularExpressions;
 using Iridium.Actors;
 using Iridium.Actors.HostModules;
 using Iridium.Mcp.Client;
+using Iridium.Node.Endpoints;
 using Iridium.Node.Operations;
 using Iridium.Palladium;
+using Microsoft.AspNetCore.Authentication.JwtBearer;
 using Microsoft.Diagnostics.Tracing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 
 namespace Iridium.Node.Tests.Client;
 
@@ -138,6 +142,23 @@ public sealed class ConnectionTests : IAsyncLifetime
         await _node.RunAsync("store", "token", "operator", "--store", store);
 
         Assert.NotEqual(0, server.Connections);
+        Assert.Equal(0, _forbidden.Connections);
+    }
+
+    [Fact]
+    public async Task The_certificate_of_the_jwt_authority_causes_no_download()
+    {
+        using var authority = new HostileServer(_forbidden.CreateBait());
+        var services = new ServiceCollection();
+        new HttpSecurity(new() { JwtAuthority = authority.Url, JwtAudience = "iridium" }).AddTo(services);
+        await using ServiceProvider provider = services.BuildServiceProvider();
+        JwtBearerOptions options = provider.GetRequiredService<IOptionsMonitor<JwtBearerOptions>>().Get("Jwt");
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            options.ConfigurationManager!.GetConfigurationAsync(default)
+        );
+
+        Assert.NotEqual(0, authority.Connections);
         Assert.Equal(0, _forbidden.Connections);
     }
 
