@@ -8,7 +8,7 @@ namespace Iridium.Actors.Diagnostics;
 /// </summary>
 /// <remarks>
 /// The operations record their own changes, so C#, HTTP, the dashboard, MCP and the shell leave the same entries. Every
-/// change that succeeds is listed. All other entries are summarized, because a flood of them must not push the changes
+/// change that has an effect is listed. All other entries are summarized, because a flood of them must not push the changes
 /// out of a log of limited size.
 /// </remarks>
 internal sealed partial class AuditLog(ILogger logger, TimeProvider time) : IDisposable
@@ -28,13 +28,23 @@ internal sealed partial class AuditLog(ILogger logger, TimeProvider time) : IDis
     /// <param name="tenant">Null for a change to the cluster.</param>
     /// <param name="action">What is done, such as <c>delete the secret key</c>.</param>
     /// <param name="describe">Says what the result adds to that.</param>
-    public async Task<T> RecordAsync<T>(string? tenant, string action, Task<T> change, Func<T, string>? describe = null)
+    /// <param name="hasEffect">Says whether anything has changed; null if a success always changes something.</param>
+    public async Task<T> RecordAsync<T>(
+        string? tenant,
+        string action,
+        Task<T> change,
+        Func<T, string>? describe = null,
+        Predicate<T>? hasEffect = null
+    )
     {
         AuditScope scope = AuditScope.Current;
         try
         {
             T result = await change.ConfigureAwait(false);
-            Record(scope, tenant, describe is null ? action : $"{action}: {describe(result)}");
+            if (hasEffect?.Invoke(result) == false)
+                Summarize(scope, tenant, $"{action}: nothing has changed");
+            else
+                Record(scope, tenant, describe is null ? action : $"{action}: {describe(result)}");
             return result;
         }
         catch (Exception failure) when (LeavesOutcomeOpen(failure))

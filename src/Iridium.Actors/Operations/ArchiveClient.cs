@@ -72,7 +72,13 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
             : store.Pauses.EndAsync(tenant, import);
         string action = $"resume {options.Deployment ?? "all deployments"} after an import or a move";
         long? resumed = await context
-            .Audit.RecordAsync(tenant, action, resuming, programs => $"{programs ?? 0} programs")
+            .Audit.RecordAsync(
+                tenant,
+                action,
+                resuming,
+                programs => $"{programs} programs",
+                programs => programs is not null
+            )
             .ConfigureAwait(false);
         if (resumed is { } count)
         {

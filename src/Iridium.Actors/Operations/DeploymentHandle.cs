@@ -43,7 +43,12 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
             authorize?.Invoke(latest.State);
             Task<bool> switching = pauses.TrySetStateAsync(latest, state, cancellationToken);
             isSet = await context
-                .Audit.RecordAsync(tenant, $"set the state of {name} to {state.ToName()}", switching)
+                .Audit.RecordAsync(
+                    tenant,
+                    $"set the state of {name} to {state.ToName()}",
+                    switching,
+                    hasEffect: isSwitched => isSwitched && latest.State != state
+                )
                 .WaitAsync(cancellationToken)
                 .ConfigureAwait(false);
         }

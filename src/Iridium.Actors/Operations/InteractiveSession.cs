@@ -92,7 +92,7 @@ internal sealed class InteractiveSession(IActorRef vm, ProgramHandle program) : 
     {
         try
         {
-            await program.TerminateAsync().ConfigureAwait(false);
+            await program.EndAsync(CancellationToken.None).ConfigureAwait(false);
         }
         catch (IridiumException)
         {

@@ -345,7 +345,9 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         // Once the deployment is gone its activations should stop at once, whether or not the caller still waits.
         return await context
-            .Audit.RecordAsync(tenant, $"delete the deployment {name}", DeleteAsync(), IridiumJobs.Describe)
+            .Audit.RecordAsync(tenant, $"delete the deployment {name}", DeleteAsync(), IridiumJobs.Describe, job =>
+                job is not null
+            )
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
 
@@ -469,7 +471,8 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
             .Audit.RecordAsync(
                 tenant,
                 $"cancel the call {id}",
-                RequestResultAsync(id, key => new CancelCall(key), cancellationToken)
+                RequestResultAsync(id, key => new CancelCall(key), cancellationToken),
+                hasEffect: response => response is not (Returned or Failed { Kind: FailureKind.CallNotFound })
             )
             .ConfigureAwait(false) switch
         {

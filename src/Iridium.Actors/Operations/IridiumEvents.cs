@@ -190,7 +190,13 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
             throw new ArgumentException("Say which events to discard: give an id, a program or a deployment.");
         string action = $"discard the events of {query.Id ?? query.Program ?? query.Deployment}";
         return await context
-            .Audit.RecordAsync(tenant, action, CancelAsync(query, cancellationToken), count => $"{count} events")
+            .Audit.RecordAsync(
+                tenant,
+                action,
+                CancelAsync(query, cancellationToken),
+                count => $"{count} events",
+                count => count > 0
+            )
             .ConfigureAwait(false);
     }
 

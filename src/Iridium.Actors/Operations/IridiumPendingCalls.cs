@@ -245,7 +245,7 @@ internal sealed class IridiumPendingCalls(IridiumClient client, ClientContext co
             $"{verb} the pending call {pending.Call.Id}, {pending.Call.Function}() of {pending.Call.Program}";
         Task<bool> deciding = store.PendingCalls.DecideAsync(pending, decision, now, tenant.Limits.MaxStoredBytes);
         bool isStored = await context
-            .Audit.RecordAsync(Tenant, action, deciding, isFirst => isFirst ? "done" : "it was closed")
+            .Audit.RecordAsync(Tenant, action, deciding, _ => "done", hasEffect: isFirst => isFirst)
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
         if (!isStored)

@@ -100,7 +100,12 @@ internal sealed class IridiumRateLimits(ClientContext context)
             ? $"delete the rate limit {name}"
             : $"set the rate limit {name} to {JsonSerializer.Serialize(limit, JsonSerializerOptions.Web)}";
         bool existed = await context
-            .Audit.RecordAsync(tenant, action, store.RateLimits.SetAsync(name, tenant, limit, deletesTenants: isGone))
+            .Audit.RecordAsync(
+                tenant,
+                action,
+                store.RateLimits.SetAsync(name, tenant, limit, deletesTenants: isGone),
+                hasEffect: had => had || isGone || limit is not null
+            )
             .ConfigureAwait(false);
         await RefreshAsync(cancellationToken).ConfigureAwait(false);
         if (isGone)

@@ -38,7 +38,12 @@ internal sealed class IridiumSecrets(string tenant, ClientContext context) : IIr
         Names.ValidateLabel(name, nameof(name), "A secret's name");
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         return await context
-            .Audit.RecordAsync(tenant, $"delete the secret {name}", store.Secrets.DeleteAsync(tenant, name))
+            .Audit.RecordAsync(
+                tenant,
+                $"delete the secret {name}",
+                store.Secrets.DeleteAsync(tenant, name),
+                hasEffect: existed => existed
+            )
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
     }

@@ -204,7 +204,7 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         // Once the tenant is gone its activations should stop at once, whether or not the caller still waits.
         return await context
-            .Audit.RecordAsync(tenant, "delete the tenant", DeleteAsync(), IridiumJobs.Describe)
+            .Audit.RecordAsync(tenant, "delete the tenant", DeleteAsync(), IridiumJobs.Describe, job => job is not null)
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
 

@@ -267,7 +267,8 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             id.Tenant,
             $"dismiss the failures of {id}",
             DismissOpenAsync(cancellationToken),
-            count => $"{count} failures"
+            count => $"{count} failures",
+            hasEffect: count => count > 0
         );
 
     public async Task<RetryResult> RetryAsync(
@@ -339,6 +340,14 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     public Task TerminateAsync(CancellationToken cancellationToken = default) =>
         context.Audit.RecordAsync(id.Tenant, $"terminate {id}", EndAsync(cancellationToken));
 
+    /// <summary>Terminates the program without an audit entry, for one that the node has started for itself.</summary>
+    public async Task EndAsync(CancellationToken cancellationToken)
+    {
+        if (id.Node is null && await TerminateInCatalogAsync(cancellationToken).ConfigureAwait(false))
+            return;
+        await context.RequestAsync<IResponse>(id, new Terminate(), cancellationToken).ConfigureAwait(false);
+    }
+
     public async Task<bool> DeleteAsync(CancellationToken cancellationToken = default)
     {
         if (id.Node is not null)
@@ -375,7 +384,9 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     {
         object?[] arguments = [ProgramFile.Encode(path)];
         Task<bool> deleting = CallOnFilesAsync<bool>(HostFilesModule.DeleteFunction, arguments, cancellationToken);
-        return context.Audit.RecordAsync(id.Tenant, $"delete the file {path} of {id}", deleting);
+        return context.Audit.RecordAsync(id.Tenant, $"delete the file {path} of {id}", deleting, hasEffect: existed =>
+            existed
+        );
     }
 
     public override string ToString() => id.ToString();
@@ -387,13 +398,6 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             options: null,
             cancellationToken
         );
-
-    private async Task EndAsync(CancellationToken cancellationToken)
-    {
-        if (id.Node is null && await TerminateInCatalogAsync(cancellationToken).ConfigureAwait(false))
-            return;
-        await context.RequestAsync<IResponse>(id, new Terminate(), cancellationToken).ConfigureAwait(false);
-    }
 
     private async Task<long> DismissOpenAsync(CancellationToken cancellationToken)
     {

@@ -113,7 +113,8 @@ internal sealed class Webhooks(ClientContext context)
         Task<bool> deleting = context.Audit.RecordAsync(
             tenant,
             $"delete the webhook {name}",
-            store.Webhooks.DeleteAsync(tenant, name)
+            store.Webhooks.DeleteAsync(tenant, name),
+            hasEffect: existed => existed
         );
         return await AnnounceAsync(tenant, deleting).WaitAsync(cancellationToken).ConfigureAwait(false);
     }

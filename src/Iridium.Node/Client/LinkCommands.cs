@@ -11,7 +11,7 @@ internal static class LinkCommands
 
         async Task RevokeAsync(ClientSession session)
         {
-            if (session.CanAsk && !session.Get(yes))
+            if (!session.Get(yes))
                 await session.ConfirmAsync("Revoke all of the tenant's links for good, including those in sent mail");
             await session.Api.SendAsync(HttpMethod.Delete, "/links");
             session.Report("Revoked all links. New ones can be made at once.");

@@ -1,8 +1,11 @@
 using Iridium.Actors;
+using Iridium.Actors.Diagnostics;
 using Iridium.Node.Hosting;
 using Iridium.Node.Options;
 using Iridium.Node.Terminal;
 using Iridium.Node.Text;
+using Serilog.Core;
+using Serilog.Extensions.Logging;
 
 namespace Iridium.Node.Operations;
 
@@ -45,7 +48,9 @@ internal sealed class StoreCommand(
     {
         try
         {
-            output.WriteLine((await IridiumStore.CreateAdminTokenAsync(Location, name, interrupted)).Secret);
+            IssuedToken issued = await IridiumStore.CreateAdminTokenAsync(Location, name, interrupted);
+            output.WriteLine(issued.Secret);
+            Audit(tenant: null, $"create token {issued.Token.Id} ({name}) with the roles admin for all tenants");
             return ExitCode.Ok;
         }
         catch (StoreUnavailableException error)
@@ -85,6 +90,8 @@ internal sealed class StoreCommand(
             string message = error.Message.Split(" (Parameter '")[0];
             throw new UserErrorException(message, "option --tenant", "`iridium tenants` lists them");
         }
+        if (result.Repaired > 0)
+            Audit(tenant, $"repair the store: {result.Repaired} repaired");
         if (settings.Json)
             output.WriteJsonLine(result);
         else
@@ -94,6 +101,23 @@ internal sealed class StoreCommand(
 
     private static UserErrorException Unusable(Exception error, string advice = "correct this and try again") =>
         new(error.Message, "--store or iridium.store.location", advice, ExitCode.NotStarted);
+
+    /// <summary>Records a change that no node has made, beside the audit logs of this machine's nodes.</summary>
+    private void Audit(string? tenant, string change)
+    {
+        // A data directory that this user created could be closed to the user that the node runs as.
+        if (settings.Store is not null && !Directory.Exists(settings.DataRoot))
+        {
+            errors.WriteLine($"This change is in no audit log, because {settings.DataRoot} does not exist.");
+            return;
+        }
+        string folder = DataDirectory.Open(settings, Environment.GetEnvironmentVariable).Path;
+        Logger log = NodeLog.Open(file: null, level: "OFF", Path.Combine(folder, "audit.log"));
+        using (var loggers = new SerilogLoggerFactory(log))
+        using (var audit = new AuditLog(loggers.CreateLogger(AuditLog.Category), TimeProvider.System))
+            audit.Record(new AuditScope($"user {Environment.UserName} without a node"), tenant, change);
+        NodeLog.Close(log);
+    }
 
     private void Print(StoreVerification result)
     {

@@ -47,6 +47,8 @@ public sealed class EventCommandTests(DaemonTenant daemon) : IClassFixture<Daemo
         Assert.Contains("cancelled: 1.", (await daemon.RunAsync("deployments", "delete", "rules", "--yes")).Errors);
         Assert.Contains("--yes", (await daemon.RunAsync("events", "erase", "s")).Errors);
         Assert.Equal("Erased s, with 3 events.", await RunAsync("events", "erase", "s", "--yes"));
+        Assert.Contains("--yes", (await daemon.RunAsync("links", "revoke")).Errors);
+        Assert.StartsWith("Revoked all links.", await RunAsync("links", "revoke", "--yes"));
         Assert.Contains("no deployment", (await daemon.RunAsync("publish", "note")).Errors);
 
         async Task<string> RunAsync(params string[] words) => (await daemon.RunAsync(words)).Succeeded();

@@ -20,6 +20,19 @@ public sealed class StoreCommandTests
     }
 
     [Fact]
+    public async Task A_token_that_is_made_without_a_node_has_an_audit_entry_without_its_secret()
+    {
+        using var folder = new TemporaryFolder();
+
+        string[] parts = (await RunAsync("store", "token", "ada", "--data-root-dir", folder.Path)).Trim().Split('_');
+
+        string entry = Assert.Single(File.ReadAllLines(Path.Combine(folder.Path, "audit.log")));
+        Assert.Contains($"user {Environment.UserName} without a node", entry);
+        Assert.Contains($"create token {parts[^2]} (ada) with the roles admin", entry);
+        Assert.DoesNotContain(parts[^1], entry);
+    }
+
+    [Fact]
     public async Task A_store_that_cannot_be_reached_is_reported_without_its_password()
     {
         var error = await Assert.ThrowsAsync<UserErrorException>(() =>
