@@ -59,7 +59,8 @@ internal sealed class CallPermits(
     public async ValueTask<HostResultData?> CheckPlaceAsync()
     {
         if (effect.IsDeferred && !IsTransient)
-            _place = await node.FindPlaceAsync(activation.Record.Instance, effect.Number).ConfigureAwait(false);
+            _place = await node.FindPlaceAsync(activation.Id.Tenant, activation.Record.Instance, effect.Number)
+                .ConfigureAwait(false);
         return _place is { IsSummoned: false } ? HostResultData.Deferred(Reminder) : null;
     }
 

@@ -56,12 +56,13 @@ internal sealed class StepChannel(
             NextEvent = inputs.TakeNextEvent(),
         };
 
-    public void Send(Step step)
+    /// <inheritdoc cref="IStepHost.Send"/>
+    public void Send(Step step, bool takesTurn = false)
     {
         Invariant.Require(_step is null && !IsClosed, "An open activation has at most one step in flight.");
         Invariant.Require(gate.IsOpen || step.Commit == CommitRule.Never, "No step commits during a commit.");
         _step = step;
-        host.Send(step);
+        host.Send(step, takesTurn);
     }
 
     /// <inheritdoc cref="StepCheck.Accept"/>

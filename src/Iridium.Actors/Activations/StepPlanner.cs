@@ -93,6 +93,7 @@ internal sealed class StepPlanner(
         Pace pace = IsLeaving ? Pace.Paused : _pacer.Choose(steps.Program, output.Subscriptions);
         if (!hasNews && pace < (steps.IsLive ? Pace.Running : Pace.ReplayOnly))
             return;
+        bool takesTurn = IsCausedByPrograms(requests);
         steps.Send(
             steps.Next() with
             {
@@ -108,7 +109,8 @@ internal sealed class StepPlanner(
                     : wantsCommit ? CommitRule.Always
                     : CommitRule.IfNeeded,
                 IsContinuation = !hasNews,
-            }
+            },
+            takesTurn
         );
     }
 
@@ -137,6 +139,16 @@ internal sealed class StepPlanner(
         program.CanRun ? _pacer.Pause
         : program.NextWakeUp <= host.Now ? host.FindLimit()
         : null;
+
+    /// <summary>Returns whether the next step is for a timer, an outcome or another program's message.</summary>
+    /// <remarks>
+    /// Any other request has had its turn. Without one, a thousand programs that wake each other would fill the node's
+    /// queues. A step that only computes or commits is paced by the worker or the store.
+    /// </remarks>
+    private bool IsCausedByPrograms(ImmutableArray<DeliveredRequest> requests) =>
+        requests.IsEmpty
+            ? inputs.IsAlarmDue || !inputs.IsEmpty
+            : requests.All(delivered => delivered.Request.Body is Invoke { IsFromNamedProgram: true });
 
     /// <remarks>A new program waits for its first call's arguments, which decide whether it is created.</remarks>
     private bool IsReadyToStart(bool mayGoLive) =>

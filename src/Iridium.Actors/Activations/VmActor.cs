@@ -149,6 +149,9 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
             case ActivationTimer timer:
                 _machine.OnTimer(timer);
                 break;
+            case WorkerSeat.StepAdmitted admitted when !_machine.IsClosed:
+                _parts.Worker.Send(admitted.Step);
+                break;
             case TurnTaken turn:
                 _machine.OnTurn(turn.Group);
                 break;
@@ -237,10 +240,13 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
     void ILoaderHost.Load(ProgramRecord? claim) =>
         _parts.Storage.LoadAsync(claim).PipeTo(_self, success: program => new Loaded(program));
 
-    void IStepHost.Send(Step step)
+    void IStepHost.Send(Step step, bool takesTurn)
     {
         Calls?.NoteStepSent();
-        _parts.Worker.Send(step);
+        if (takesTurn)
+            _parts.Worker.SendInTurn(step);
+        else
+            _parts.Worker.Send(step);
     }
 
     void IActivationHost.Distrust(string reason) => _parts.Worker.Distrust(reason);

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using Iridium.Actors.Tenants;
 using Iridium.Actors.Workers;
 
 namespace Iridium.Actors.Activations;
@@ -8,17 +9,25 @@ namespace Iridium.Actors.Activations;
 /// The place of one activation in its tenant's worker, which it takes before it is loaded. Whatever the worker or the
 /// pool has to say reaches the activation's actor as a message.
 /// </summary>
-internal sealed class WorkerSeat(Activation activation, WorkerPool pool, IActorRef actor) : IWorkerUser, IDisposable
+internal sealed class WorkerSeat(Activation activation, WorkerPool pool, RequestTurns turns, IActorRef actor)
+    : IWorkerUser,
+        IDisposable
 {
     private Worker? _worker;
     private AnswerHandler? _handler;
     private volatile bool _isDisposed;
+
+    /// <summary>The turn that the step in flight has, or waits for; null if it takes none.</summary>
+    private RequestTurns.Turn? _turn;
 
     /// <summary>The room of the large answers that the activation still holds. Any thread can change it.</summary>
     private ImmutableStack<IDisposable> _answers = [];
 
     /// <summary>The answer to a step.</summary>
     public sealed record Answered(WorkerResponse Response);
+
+    /// <summary>A step's turn has come, so that the actor can <see cref="Send"/> it.</summary>
+    public sealed record StepAdmitted(Step Step);
 
     public bool IsPinned => !activation.IsNamed;
 
@@ -50,6 +59,19 @@ internal sealed class WorkerSeat(Activation activation, WorkerPool pool, IActorR
         _worker.Send(activation.Id.Tenant, step, _handler, isAlone: step.IsCautious && _worker.Key.IsProcess);
     }
 
+    /// <summary>Sends a step in a turn of its tenant, which lasts until the worker has answered.</summary>
+    public void SendInTurn(Step step)
+    {
+        RequestTurns.Party party = activation.Tenant.Requests.Steps;
+        turns.NotePresence(party);
+        _turn = new RequestTurns.Turn(party, meter: null);
+        Task starting = turns.StartAsync(_turn);
+        if (starting.IsCompleted)
+            Send(step);
+        else
+            starting.PipeTo(actor, success: () => new StepAdmitted(step));
+    }
+
     public void Distrust(string reason)
     {
         if (_worker!.Key!.IsProcess)
@@ -76,6 +98,7 @@ internal sealed class WorkerSeat(Activation activation, WorkerPool pool, IActorR
         if (_worker is null)
             return;
         _isDisposed = true;
+        EndTurn();
         // Either this sees an answer that arrives now, or that answer sees the flag.
         Interlocked.MemoryBarrier();
         ReleaseAnswers();
@@ -83,8 +106,15 @@ internal sealed class WorkerSeat(Activation activation, WorkerPool pool, IActorR
         pool.Release(_worker, this);
     }
 
+    private void EndTurn()
+    {
+        if (Interlocked.Exchange(ref _turn, null) is { } turn)
+            turns.End(turn);
+    }
+
     private void OnAnswer(WorkerResponse response, IDisposable? room)
     {
+        EndTurn();
         if (room is not null)
             ImmutableInterlocked.Push(ref _answers, room);
         if (_isDisposed)

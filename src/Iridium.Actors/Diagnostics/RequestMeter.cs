@@ -47,6 +47,11 @@ internal abstract class RequestMeter
     /// <exception cref="OperationCanceledException">The read did not start within the timeout.</exception>
     public abstract Task<T> ReadAsync<T>(Func<Task<T>> read, int readers, TimeSpan timeout);
 
+    /// <summary>Runs a write transaction among its tenant's.</summary>
+    /// <param name="lanes">The number of commits that the store writes at once.</param>
+    /// <exception cref="OperationCanceledException">The transaction did not start within the timeout.</exception>
+    public virtual Task<T> WriteAsync<T>(Func<Task<T>> write, int lanes, TimeSpan timeout) => write();
+
     /// <summary>Completes when the request has a turn, which lasts until it ends or waits.</summary>
     public abstract Task TakeTurnAsync();
 

@@ -114,8 +114,8 @@ internal sealed class NodePermits(
     }
 
     /// <inheritdoc cref="RateLimitTable.FindAsync"/>
-    public Task<QueuePlace?> FindPlaceAsync(long instance, long number) =>
-        session.ReadAsync(store => store.RateLimits.FindAsync(instance, number), CancellationToken.None);
+    public Task<QueuePlace?> FindPlaceAsync(string tenant, long instance, long number) =>
+        session.ReadAsync(store => store.RateLimits.FindAsync(tenant, instance, number), CancellationToken.None);
 
     /// <remarks>If this fails, the row expires.</remarks>
     public async Task RemoveAsync(WaitingCall call) =>

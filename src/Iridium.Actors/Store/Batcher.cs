@@ -7,8 +7,11 @@ namespace Iridium.Actors.Store;
 /// Lets the operations of one kind that arrive while every lane is busy share the next transaction, so that a burst
 /// does not cost one each. It is thread-safe.
 /// </summary>
-/// <remarks>An operation never joins a transaction that has begun, so it sees every commit that preceded it.</remarks>
-/// <param name="lanes">How many transactions run at once. With one, operations keep their order.</param>
+/// <remarks>
+/// An operation never joins a transaction that has begun, so it sees every commit that preceded it. Tenants take turns,
+/// so a program that sends to thousands of new names delays another tenant's lookup by one transaction.
+/// </remarks>
+/// <param name="lanes">How many transactions run at once. With one, a tenant's operations keep their order.</param>
 /// <param name="run">Runs one transaction, and returns a result for each item.</param>
 internal sealed class Batcher<TItem, TResult>(SqlDatabase database, int lanes, Func<TItem[], Task<TResult[]>> run)
 {
@@ -16,15 +19,23 @@ internal sealed class Batcher<TItem, TResult>(SqlDatabase database, int lanes, F
     private const int MaxBatch = 256;
 
     private readonly Lock _gate = new();
-    private readonly Queue<Pending> _waiting = [];
+    private readonly Dictionary<string, Queue<Pending>> _waiting = [];
+
+    /// <summary>The keys of <see cref="_waiting"/>, in the order in which they are served.</summary>
+    private readonly Queue<string> _turns = [];
     private int _busyLanes;
 
-    public Task<TResult> RunAsync(TItem item)
+    public Task<TResult> RunAsync(string tenant, TItem item)
     {
         var pending = new Pending(item);
         lock (_gate)
         {
-            _waiting.Enqueue(pending);
+            if (!_waiting.TryGetValue(tenant, out Queue<Pending>? queue))
+            {
+                _waiting[tenant] = queue = [];
+                _turns.Enqueue(tenant);
+            }
+            queue.Enqueue(pending);
             if (_busyLanes == lanes)
                 return pending.Task;
             _busyLanes++;
@@ -45,8 +56,18 @@ internal sealed class Batcher<TItem, TResult>(SqlDatabase database, int lanes, F
     {
         lock (_gate)
         {
-            if (_waiting.Count > 0)
-                return [.. Enumerable.Range(0, Math.Min(_waiting.Count, MaxBatch)).Select(_ => _waiting.Dequeue())];
+            List<Pending> batch = [];
+            while (batch.Count < MaxBatch && _turns.TryDequeue(out string? tenant))
+            {
+                Queue<Pending> queue = _waiting[tenant];
+                batch.Add(queue.Dequeue());
+                if (queue.Count > 0)
+                    _turns.Enqueue(tenant);
+                else
+                    _waiting.Remove(tenant);
+            }
+            if (batch.Count > 0)
+                return [.. batch];
             _busyLanes--;
             return null;
         }

@@ -20,6 +20,7 @@ internal sealed class RequestAccount(string tenant)
     private readonly Lock _lock = new();
     private RequestUsage _usage = new();
     private SemaphoreSlim? _reads;
+    private SemaphoreSlim? _writes;
     private ConcurrencyLimiter? _costly;
     private long _requests;
     private long _cpuTicks;
@@ -33,6 +34,13 @@ internal sealed class RequestAccount(string tenant)
     /// delays neither the acknowledgment of the next one nor the request that pauses them.
     /// </summary>
     public RequestTurns.Party Background =>
+        LazyInitializer.EnsureInitialized(ref field, () => new RequestTurns.Party { Principal = Party });
+
+    /// <summary>
+    /// The steps that its programs cause themselves. They wait apart from its deliveries, so that a handler that has
+    /// started does not wait behind the whole backlog after each host call.
+    /// </summary>
+    public RequestTurns.Party Steps =>
         LazyInitializer.EnsureInitialized(ref field, () => new RequestTurns.Party { Principal = Party });
 
     /// <summary>
@@ -71,6 +79,9 @@ internal sealed class RequestAccount(string tenant)
 
     /// <summary>Returns the permits for its reads of the store. The first call decides their number.</summary>
     public SemaphoreSlim Reads(int permits) => LazyInitializer.EnsureInitialized(ref _reads, () => new(permits));
+
+    /// <summary>Returns the permits for its write transactions. The first call decides their number.</summary>
+    public SemaphoreSlim Writes(int permits) => LazyInitializer.EnsureInitialized(ref _writes, () => new(permits));
 
     public void CountRequest() => Interlocked.Increment(ref _requests);
 

@@ -76,6 +76,18 @@ internal sealed class RequestTicket(RequestBudget budget, RequestAccount account
         return await reading.ConfigureAwait(false);
     }
 
+    /// <remarks>
+    /// A turn ends when its request waits, so turns alone would let a flood of changes queue hundreds of transactions
+    /// before another tenant's commit: at SQLite's one writer, or for PostgreSQL's connections.
+    /// </remarks>
+    public override async Task<T> WriteAsync<T>(Func<Task<T>> write, int lanes, TimeSpan timeout)
+    {
+        SemaphoreSlim writes = account.Writes(permits: Math.Max(1, lanes / 2));
+        using var late = new CancellationTokenSource(timeout, budget.Time);
+        using var turn = await SemaphoreTurn.TakeAsync(writes, late.Token).ConfigureAwait(false);
+        return await write().ConfigureAwait(false);
+    }
+
     public void Dispose()
     {
         End();

@@ -174,7 +174,7 @@ internal sealed class RequestTurns(TimeProvider time, int cores)
         }
     }
 
-    /// <summary>A tenant's requests or its background work, the operators, or all who have no identity.</summary>
+    /// <summary>A tenant's requests, background work or steps; the operators; or all who have no identity.</summary>
     public sealed class Party
     {
         /// <summary>The average follows this many turns. One very costly turn gives the full weight.</summary>

@@ -1,4 +1,9 @@
+using System.Collections.Concurrent;
+using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Operations;
+using Iridium.Actors.Store;
+using Iridium.Actors.Store.Sql;
+using Iridium.Actors.Tenants;
 using Iridium.Tests;
 
 namespace Iridium.Actors.Tests.Tenants;
@@ -20,6 +25,128 @@ public sealed class BackgroundWorkTests
         Assert.True(tenant.Client.Context.RequestsOf(tenant.Client.Tenant).Usage.CpuSeconds > 0);
     }
 
+    [Theory, InlineData(""), InlineData(", per='subject'")]
+    public async Task An_event_that_is_erased_while_it_waits_for_its_turn_gets_no_instance(string form)
+    {
+        ConcurrentQueue<string> seen = [];
+        using var store = new TestStore();
+        await using TestNode node = await TestNode.StartAsync(store.Location, build: iridium =>
+            iridium.AddHostFunctions(host => host.Add("note", (string id) => seen.Enqueue(id)))
+        );
+        await node.DeployAsync(
+            "rules",
+            $"from host import note\nfrom iridium import on\n@on('paid'{form})\ndef paid(event): note(event.id)"
+        );
+        await HandleAsync("first", subject: "bob");
+        ClientContext context = node.Client.Context;
+
+        using (var busy = new BusyParty(context.Requests.Turns, context.RequestsOf("default").Background))
+        {
+            await node.Client.PublishAsync(new IridiumEvent("paid", null) { Id = "erased", Subject = "ada" });
+            await TestNode.Until(() => busy.Waiting > 0);
+            Task<long> erasing = node.Client.EraseSubjectAsync("ada");
+            // The erasure then waits for its notices, which wait for a turn too.
+            await TestNode.Until(async () => !await node.Client.ListEventsAsync(new() { Subject = "ada" }).AnyAsync());
+            busy.Dispose();
+            Assert.Equal(1, await erasing);
+        }
+        await HandleAsync("second", subject: "bob");
+
+        Assert.Equal(
+            0,
+            store.Scalar(
+                "SELECT COUNT(*) FROM iridium_program WHERE name NOT IN ('rules', 'rules/bob') AND ended_at IS NULL"
+            )
+        );
+        await HandleAsync("third", subject: "ada");
+        Assert.Equal(["first", "second", "third"], seen);
+
+        async Task HandleAsync(string id, string subject)
+        {
+            await node.Client.PublishAsync(new IridiumEvent("paid", null) { Id = id, Subject = subject });
+            await TestNode.Until(async () =>
+                await node.Client.ListRunsAsync(new() { Event = id }).AnyAsync(run => run.Status == RunStatus.Succeeded)
+            );
+        }
+    }
+
+    [Theory]
+    [InlineData("send(note, after=0.05)"), InlineData("send(instance('app', 'other').note)")]
+    public async Task Timers_and_messages_of_active_programs_wait_for_a_turn_and_calls_do_not(string start)
+    {
+        var noted = new TaskCompletionSource();
+        await using TestNode node = await TestNode.StartAsync(":memory:", build: iridium =>
+            iridium.AddHostFunctions(host => host.Add("report", () => noted.TrySetResult()))
+        );
+        ProgramHandle app = await node.DeployAsync(
+            "app",
+            $"import host\nfrom iridium import instance, send\ndef note(): host.report()\n"
+                + $"def ping(): pass\ndef start(): {start}"
+        );
+        ClientContext context = node.Client.Context;
+
+        using (var busy = new BusyParty(context.Requests.Turns, context.RequestsOf("default").Steps))
+        {
+            await app.SendAsync("start", []);
+            await TestNode.Until(() => busy.Waiting > 0 || noted.Task.IsCompleted);
+            await node.Client.GetProgram("app", "third").Call("ping");
+            Assert.False(noted.Task.IsCompleted);
+        }
+
+        await noted.Task.WaitAsync(TestNode.Patience);
+    }
+
+    [Fact]
+    public async Task A_tenants_changes_wait_for_each_other_and_not_before_those_of_another_tenant()
+    {
+        using var store = new TestStore();
+        await using TestNode node = await TestNode.StartAsync(store.Location);
+        await node.Cluster.WaitUntilReadyAsync();
+        SqlDatabase database = node.Services.Session.Store!.Database;
+        using var open = new ManualResetEventSlim();
+        ConcurrentQueue<string> order = [];
+
+        Task flood = Task.WhenAll(Enumerable.Range(0, 50).Select(_ => WriteAsync("evil")));
+        Task other = WriteAsync("good");
+        open.Set();
+        await Task.WhenAll(flood, other).WaitAsync(TestNode.Patience);
+
+        Assert.InRange(order.ToList().IndexOf("good"), 0, 25);
+
+        Task WriteAsync(string tenant) =>
+            node.Client.Context.Requests.RunInBackgroundAsync(node.Services.Tenants[tenant].Requests, () =>
+                database.WriteAsync("test", _ =>
+                {
+                    order.Enqueue(tenant);
+                    return ValueTask.FromResult(TestStore.IsPostgreSql || open.Wait(TestNode.Patience));
+                })
+            );
+    }
+
+    [Fact]
+    public async Task A_tenants_burst_of_lookups_delays_another_tenants_by_one_batch()
+    {
+        var open = new TaskCompletionSource();
+        List<string[]> batches = [];
+        var batcher = new Batcher<string, string>(database: null!, lanes: 1, async items =>
+        {
+            batches.Add(items);
+            await open.Task;
+            return items;
+        });
+
+        Task burst = Task.WhenAll(Enumerable.Range(0, 1000).Select(index => batcher.RunAsync("evil", $"{index}")));
+        Task other = batcher.RunAsync("good", "good");
+        open.SetResult();
+        await Task.WhenAll(burst, other);
+
+        Assert.Contains("good", batches[1]);
+        Assert.Equal(
+            Enumerable.Range(0, 1000).Select(index => $"{index}"),
+            batches.SelectMany(batch => batch).Except(["good"])
+        );
+    }
+
     [Fact]
     public async Task The_replays_of_a_restore_are_billed()
     {
@@ -35,5 +162,40 @@ public sealed class BackgroundWorkTests
 
         long after = (await node.Tenants.GetAsync(ProgramId.DefaultTenant))!.Usage.Fuel;
         Assert.True(after > before * 3 / 2, $"{before} before the restore, and {after} after it");
+    }
+
+    /// <summary>Takes all turns of a party, as work that is computing does.</summary>
+    private sealed class BusyParty : RequestMeter, IDisposable
+    {
+        private readonly RequestTurns _node;
+        private readonly RequestTurns.Party _party;
+        private readonly List<RequestTurns.Turn> _turns = [];
+
+        public BusyParty(RequestTurns node, RequestTurns.Party party)
+        {
+            (_node, _party) = (node, party);
+            IsOnThread = true;
+            // More than fit, so that some still wait when other turns of the party end.
+            while (Own < 1000)
+            {
+                _turns.Add(new RequestTurns.Turn(party, this));
+                _ = node.StartAsync(_turns[^1]);
+            }
+        }
+
+        /// <summary>The turns that wait behind its own.</summary>
+        public int Waiting => _party.Waiting.Count - Own;
+
+        private int Own => _turns.Count(turn => turn.Waiter is not null);
+
+        public override Task<T> ReadAsync<T>(Func<Task<T>> read, int readers, TimeSpan timeout) => read();
+
+        public override Task TakeTurnAsync() => Task.CompletedTask;
+
+        public override void EndTurn() { }
+
+        public void Dispose() => _turns.ForEach(_node.End);
+
+        protected override void Charge(TimeSpan used) { }
     }
 }

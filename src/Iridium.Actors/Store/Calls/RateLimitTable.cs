@@ -88,11 +88,11 @@ internal sealed class RateLimitTable(SqlDatabase database)
 
     /// <summary>Adds a call to its queue. One that has a row keeps its place, and is no longer summoned.</summary>
     /// <returns>Whether it is the first of its queue in its transaction, and so must tell the keeper.</returns>
-    public Task<bool> AddAsync(WaitingCall call) => _additions.RunAsync(call);
+    public Task<bool> AddAsync(WaitingCall call) => _additions.RunAsync(call.Tenant, call);
 
     /// <returns>Null if the call has no row.</returns>
-    public async Task<QueuePlace?> FindAsync(long instance, long number) =>
-        (await _lookups.RunAsync((instance, number)).ConfigureAwait(false)).Rows.FirstOrDefault();
+    public async Task<QueuePlace?> FindAsync(string tenant, long instance, long number) =>
+        (await _lookups.RunAsync(tenant, (instance, number)).ConfigureAwait(false)).Rows.FirstOrDefault();
 
     public Task<bool> HasSummonedCallAsync(long instance) =>
         database.FindAsync<bool>($"SELECT TRUE {PermitsOf([instance])} AND n.state <> 'waiting' LIMIT 1");

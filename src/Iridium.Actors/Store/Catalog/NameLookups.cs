@@ -20,7 +20,7 @@ internal sealed class NameLookups(SqlDatabase database)
     /// Reads from one snapshot which program has a name, even if its import has not been published, and which deletions
     /// a new one would come after.
     /// </summary>
-    public Task<NameLookup> FindAsync(ProgramId id) => _reads.RunAsync(id);
+    public Task<NameLookup> FindAsync(ProgramId id) => _reads.RunAsync(id.Tenant, id);
 
     private static async Task<NameLookup[]> ReadAsync(SqlDatabase database, ProgramId[] ids)
     {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Store.Sql;
 using Microsoft.Extensions.Logging;
 
@@ -106,6 +107,8 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
 
     private async Task WriteAsync(CommitQueue.Batch batch)
     {
+        // A batch serves all tenants, so it must not wait for the permits of the one whose request has started it.
+        RequestMeter.Exempt();
         try
         {
             await WriteAsync(batch.Commits, batch.Mode).ConfigureAwait(false);

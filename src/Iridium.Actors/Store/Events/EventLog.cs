@@ -131,7 +131,10 @@ internal sealed class EventLog(SqlDatabase database)
             distinct.Length <= MaxSharedEvents
             && distinct.Sum(one => one.CalculateSize()) <= InboxTable.MaxSmallBytes
             && Subscribers.Find(tenant) is { AreMany: false };
-        if (isSmall && await Shared.RunAsync(new Share(tenant, distinct, now)).ConfigureAwait(false) is { } shared)
+        if (
+            isSmall
+            && await Shared.RunAsync(tenant, new Share(tenant, distinct, now)).ConfigureAwait(false) is { } shared
+        )
             return shared;
         return await AppendAloneAsync(tenant, distinct, now).ConfigureAwait(false);
     }

@@ -152,7 +152,7 @@ internal sealed class InboxTable(SqlDatabase database)
     /// <param name="from">A position before which the instance is known to have no event.</param>
     /// <param name="isLarge">Whether to read only one row, with a payload of any size.</param>
     public async Task<InboxPage> ReadAsync(InboxQueue queue, long from = 0, bool isLarge = false) =>
-        (await _reads.RunAsync(new Reading(queue, from, isLarge)).ConfigureAwait(false))();
+        (await _reads.RunAsync(queue.Target.Tenant, new Reading(queue, from, isLarge)).ConfigureAwait(false))();
 
     /// <summary>Returns the first event of an instance, as of a time that has passed.</summary>
     public async Task<NextEvent> FindNextEventAsync(ProgramId program, long from, DateTimeOffset now) =>
@@ -180,15 +180,13 @@ internal sealed class InboxTable(SqlDatabase database)
                 THEN {due} ELSE {Db.NowPlus(Grace)} END
                 """;
         }
-        return WriteAsync(transaction =>
-            transaction.Add(
+        return WriteAsync(row.Target.Tenant, transaction => transaction.Add(
                 $"""
                 UPDATE iridium_inbox SET state = {postponement.State}, due_at = {due},
                     attempts = attempts + 1, revision = revision + 1, reason = {postponement.Reason}
                 WHERE {Db.Rows(Unchanged(row))}
                 """
-            )
-        );
+            ));
     }
 
     /// <summary>Takes the due times from a page of the events that follow a postponed one.</summary>
@@ -201,14 +199,12 @@ internal sealed class InboxTable(SqlDatabase database)
                 AND position >= {Math.Max(from, first.Position)} AND number <> {first.Number} AND state = 'due'
             LIMIT {MaxChangedRows} {Db.SkipLocked}
             """;
-        return WriteAsync(transaction =>
-            transaction.Add(
+        return WriteAsync(first.Target.Tenant, transaction => transaction.Add(
                 $"""
                 UPDATE iridium_inbox SET state = 'queued', due_at = NULL
                 WHERE EXISTS (SELECT 1 {Unchanged(first)}) AND {Db.Rows(followers)}
                 """
-            )
-        );
+            ));
     }
 
     /// <summary>Records that a notice has been delivered.</summary>
@@ -220,7 +216,9 @@ internal sealed class InboxTable(SqlDatabase database)
             $"UPDATE iridium_inbox SET state = 'delivered', due_at = NULL",
             $"DELETE FROM iridium_inbox"
         );
-        return WriteAsync(transaction => transaction.Add($"{change} WHERE {Db.Rows(Unchanged(notice))}"));
+        return WriteAsync(notice.Target.Tenant, transaction =>
+            transaction.Add($"{change} WHERE {Db.Rows(Unchanged(notice))}")
+        );
     }
 
     /// <summary>Returns the ranges that have due rows, and in the same statement what else is due.</summary>
@@ -397,6 +395,6 @@ internal sealed class InboxTable(SqlDatabase database)
         };
     }
 
-    private async Task<bool> WriteAsync(Func<SqlTransaction, SqlStatement> change) =>
-        (await _writes.RunAsync(change).ConfigureAwait(false)).Changes > 0;
+    private async Task<bool> WriteAsync(string tenant, Func<SqlTransaction, SqlStatement> change) =>
+        (await _writes.RunAsync(tenant, change).ConfigureAwait(false)).Changes > 0;
 }

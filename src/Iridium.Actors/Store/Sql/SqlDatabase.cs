@@ -129,41 +129,7 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     )
     {
         await OpenAsync().ConfigureAwait(false);
-        long start = Stopwatch.GetTimestamp();
-        ReceiptChain.Receipt receipt = _receipts.Begin();
-        WriteOutcome outcome = WriteOutcome.Unknown;
-        SqlTransaction? lastAttempt = null;
-        try
-        {
-            T result = await TranslateErrorsAsync(RunAsync(WithReceipt, isWrite: true)).ConfigureAwait(false);
-            outcome = WriteOutcome.Committed;
-            LatestDeletion.Raise(lastAttempt!.LatestDeletion?.Rows[0]);
-            StoreMetrics.RecordTransaction(location.Dialect.Name, operation, start, error: null);
-            return result;
-        }
-        catch (SqlConflictException unmet) when (unmet is { IsBlocked: false, Statement.Subject: ReceiptChain.Receipt })
-        {
-            outcome = WriteOutcome.WentBack;
-            throw new StoreUnavailableException(
-                $"The store {location} has gone back in time, so this write was rejected. Try again."
-            );
-        }
-        catch (StoreUnavailableException error)
-        {
-            StoreMetrics.RecordTransaction(location.Dialect.Name, operation, start, error.InnerException ?? error);
-            throw;
-        }
-        finally
-        {
-            _receipts.End(receipt, outcome);
-        }
-
-        ValueTask<T> WithReceipt(SqlTransaction transaction)
-        {
-            lastAttempt = transaction;
-            receipt.Write(transaction);
-            return body(transaction);
-        }
+        return await InTurnAsync(() => WriteWithReceiptAsync(operation, body)).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -223,7 +189,7 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     }
 
     /// <summary>Removes the copies of deleted rows from the database's log, if a node can do that.</summary>
-    public Task ScrubAsync() => TranslateErrorsAsync(TruncateLogAsync());
+    public Task ScrubAsync() => InTurnAsync(() => TranslateErrorsAsync(TruncateLogAsync()));
 
     /// <summary>Returns some free space to the file system.</summary>
     /// <returns>Whether there is more.</returns>
@@ -259,6 +225,48 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     protected static string SchemaAdvice =>
         "Its tables were created by a pre-release build of Iridium, or were altered. "
         + "Choose another location, or delete the store if you no longer need its programs.";
+
+    private Task<T> InTurnAsync<T>(Func<Task<T>> write) =>
+        RequestMeter.Current is { } request ? TranslateErrorsAsync(request.WriteAsync(write, Lanes, Timeout)) : write();
+
+    private async Task<T> WriteWithReceiptAsync<T>(string operation, Func<SqlTransaction, ValueTask<T>> body)
+    {
+        long start = Stopwatch.GetTimestamp();
+        ReceiptChain.Receipt receipt = _receipts.Begin();
+        WriteOutcome outcome = WriteOutcome.Unknown;
+        SqlTransaction? lastAttempt = null;
+        try
+        {
+            T result = await TranslateErrorsAsync(RunAsync(WithReceipt, isWrite: true)).ConfigureAwait(false);
+            outcome = WriteOutcome.Committed;
+            LatestDeletion.Raise(lastAttempt!.LatestDeletion?.Rows[0]);
+            StoreMetrics.RecordTransaction(location.Dialect.Name, operation, start, error: null);
+            return result;
+        }
+        catch (SqlConflictException unmet) when (unmet is { IsBlocked: false, Statement.Subject: ReceiptChain.Receipt })
+        {
+            outcome = WriteOutcome.WentBack;
+            throw new StoreUnavailableException(
+                $"The store {location} has gone back in time, so this write was rejected. Try again."
+            );
+        }
+        catch (StoreUnavailableException error)
+        {
+            StoreMetrics.RecordTransaction(location.Dialect.Name, operation, start, error.InnerException ?? error);
+            throw;
+        }
+        finally
+        {
+            _receipts.End(receipt, outcome);
+        }
+
+        ValueTask<T> WithReceipt(SqlTransaction transaction)
+        {
+            lastAttempt = transaction;
+            receipt.Write(transaction);
+            return body(transaction);
+        }
+    }
 
     private async Task<string> OpenOnceAsync()
     {
