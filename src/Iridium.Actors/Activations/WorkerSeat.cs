@@ -17,8 +17,9 @@ internal sealed class WorkerSeat(Activation activation, WorkerPool pool, Request
     private AnswerHandler? _handler;
     private volatile bool _isDisposed;
 
-    /// <summary>The turn that the step in flight has, or waits for; null if it takes none.</summary>
+    /// <summary>The turn that the latest step has, or waits for; otherwise null.</summary>
     private RequestTurns.Turn? _turn;
+    private volatile bool _isTurnAnswered;
 
     /// <summary>The room of the large answers that the activation still holds. Any thread can change it.</summary>
     private ImmutableStack<IDisposable> _answers = [];
@@ -59,9 +60,15 @@ internal sealed class WorkerSeat(Activation activation, WorkerPool pool, Request
         _worker.Send(activation.Id.Tenant, step, _handler, isAlone: step.IsCautious && _worker.Key.IsProcess);
     }
 
-    /// <summary>Sends a step in a turn of its tenant, which lasts until the worker has answered.</summary>
+    /// <summary>Sends a step in a turn of its tenant.</summary>
+    /// <remarks>
+    /// Like a call's, the turn lasts until the step is committed. If it ended with the answer, hundreds of commits
+    /// would gather in one transaction, for which the other tenants wait on SQLite.
+    /// </remarks>
     public void SendInTurn(Step step)
     {
+        EndTurn();
+        _isTurnAnswered = false;
         RequestTurns.Party party = activation.Tenant.Requests.Steps;
         turns.NotePresence(party);
         _turn = new RequestTurns.Turn(party, meter: null);
@@ -80,9 +87,11 @@ internal sealed class WorkerSeat(Activation activation, WorkerPool pool, Request
             throw new InvalidOperationException($"The runtime has a bug: {reason}.");
     }
 
-    /// <summary>Lets the worker send further large answers, because the store has taken the earlier ones.</summary>
+    /// <summary>Frees the room of the answers so far, and their turn, because the store has taken them.</summary>
     public void ReleaseAnswers()
     {
+        if (_isTurnAnswered)
+            EndTurn();
         while (ImmutableInterlocked.TryPop(ref _answers, out IDisposable? room))
             room.Dispose();
     }
@@ -114,7 +123,7 @@ internal sealed class WorkerSeat(Activation activation, WorkerPool pool, Request
 
     private void OnAnswer(WorkerResponse response, IDisposable? room)
     {
-        EndTurn();
+        _isTurnAnswered = true;
         if (room is not null)
             ImmutableInterlocked.Push(ref _answers, room);
         if (_isDisposed)
