@@ -1,4 +1,5 @@
 using Iridium.Actors.Operations;
+using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Http;
 using Iridium.Client.Http;
 using static Iridium.AspNetCore.Http.ApiRoute;
@@ -48,11 +49,15 @@ internal static class RecipeRoutes
         return installed;
     }
 
-    private static IAsyncEnumerable<Deployment> ListBehindAsync(ApiRequest request) =>
-        IridiumRecipes.ListBehindAsync(
+    private static IAsyncEnumerable<Deployment> ListBehindAsync(ApiRequest request)
+    {
+        // Unlike other routes of the cluster, it shows tenants' data: the values of their settings.
+        request.Context.Features.Get<RequestAudit>()?.IsNotable = true;
+        return IridiumRecipes.ListBehindAsync(
             request.Client.Context,
             request.Segment("recipe"),
             request.Text(Page.After),
             request.Cancellation
         );
+    }
 }

@@ -67,6 +67,14 @@ public sealed class AuditTests(SecuredApplication app) : IClassFixture<SecuredAp
     }
 
     [Fact]
+    public async Task An_operators_read_of_all_tenants_settings_is_recorded()
+    {
+        (await app.SendAsync("GET /recipes/none/behind", null, app.Admin)).Is(404);
+
+        Assert.Contains(app.NotableAudit, entry => entry.Contains("/recipes/none/behind"));
+    }
+
+    [Fact]
     public async Task Expressions_and_the_queries_of_guests_are_left_out()
     {
         ProgramHandle cart = await StartCartAsync();
