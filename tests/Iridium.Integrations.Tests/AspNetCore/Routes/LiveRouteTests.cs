@@ -109,7 +109,7 @@ public sealed class LiveRouteTests(SecuredApplication app) : IClassFixture<Secur
             program,
             target,
             null,
-            new(accessor, real.Options, real.Host, real.Tools, real.Audit)
+            new(accessor, real.Options, real.Host, real.Tools, real.Audit, real.Recipes)
         );
         using var patience = new CancellationTokenSource(TestApplication.Patience);
         DateTimeOffset end = time.GetUtcNow().AddSeconds(1);
