@@ -175,21 +175,21 @@ internal sealed class BatchTable(SqlDatabase database)
         string fingerprint
     )
     {
-        List<(JobRecord Job, string Goal)> found = await transaction.QueryAsync(
+        List<JobRecord> found = await transaction.QueryAsync(
             $"""
-            SELECT {JobTable.Columns}, goal FROM iridium_job
+            SELECT {JobTable.Columns} FROM iridium_job
             WHERE {JobTable.IsOwnedBy(
                 job.Owner
             )} AND {JobTable.IsBatch} AND {JobTable.IsKept} AND idempotency_key = {key}
             """,
-            row => (JobTable.Read(row), row.Text("goal"))
+            JobTable.Read
         );
         if (found is not [var first, ..])
             return null;
         return first.Goal == fingerprint
-            ? first.Job
+            ? first
             : throw new IdempotencyKeyConflictException(
-                $"The idempotency key was already used for job {first.Job.Description.Id}, which does something else. "
+                $"The idempotency key was already used for job {first.Description.Id}, which does something else. "
                     + "Use a new key for a new batch."
             );
     }
