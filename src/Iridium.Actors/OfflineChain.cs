@@ -9,7 +9,7 @@ namespace Iridium.Actors;
 /// </remarks>
 internal static class OfflineChain
 {
-    /// <summary>Whether Akka.Remote, which takes no policy, downloads issuers on a system that can prevent it.</summary>
+    /// <summary>Whether Akka.Remote, which takes no policy, downloads issuers where that can be prevented.</summary>
     /// <remarks>Only the application can set this limit, because it applies to the whole process.</remarks>
     public static bool LacksDownloadLimit =>
         OperatingSystem.IsLinux() && $"{AppContext.GetData("System.Security.Cryptography.AiaDownloadLimit")}" != "0";

@@ -8,8 +8,8 @@ namespace Iridium.Actors.Diagnostics;
 /// </summary>
 /// <remarks>
 /// The operations record their own changes, so C#, HTTP, the dashboard, MCP and the shell leave the same entries. Every
-/// change that has an effect is listed. All other entries are summarized, because a flood of them must not push the changes
-/// out of a log of limited size.
+/// change that has an effect is listed. All other entries are summarized, because a flood of them must not push the
+/// changes out of a log of limited size.
 /// </remarks>
 internal sealed partial class AuditLog(ILogger logger, TimeProvider time) : IDisposable
 {

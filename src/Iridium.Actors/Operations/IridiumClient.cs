@@ -94,7 +94,9 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return grants with { HttpHosts = grants.HttpHosts ?? defaults };
     }
 
-    public async Task<IReadOnlyList<WebhookDescription>> ListWebhooksAsync(CancellationToken cancellationToken = default)
+    public async Task<IReadOnlyList<WebhookDescription>> ListWebhooksAsync(
+        CancellationToken cancellationToken = default
+    )
     {
         string? api = await context.Options.Node.Api.FindAsync(cancellationToken).ConfigureAwait(false);
         return await ListWebhooksAsync(api, showsCredentials: true, cancellationToken).ConfigureAwait(false);
@@ -139,7 +141,9 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
             options.TimestampPrefix
         );
         var secrets = new WebhookSecrets(options.Keys ?? [], options.VerifyToken);
-        Webhook webhook = await context.Webhooks.SetAsync(tenant, name, scheme, secrets, cancellationToken).ConfigureAwait(false);
+        Webhook webhook = await context
+            .Webhooks.SetAsync(tenant, name, scheme, secrets, cancellationToken)
+            .ConfigureAwait(false);
         return webhook.Describe(api);
     }
 
