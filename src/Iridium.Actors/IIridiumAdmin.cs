@@ -198,7 +198,9 @@ public interface IIridiumAdmin : IIridiumClient
         CancellationToken cancellationToken = default
     );
 
-    /// <summary>Lists the logged events with their data, by default the oldest first. Those that wait have a reason.</summary>
+    /// <summary>
+    /// Lists the logged events with their data, by default the oldest first. Those that wait have a reason.
+    /// </summary>
     /// <param name="query">Which to list; <see langword="null"/> for all of the tenant's.</param>
     /// <param name="cancellationToken">Cancels the enumeration.</param>
     IAsyncEnumerable<LoggedEvent> ListEventsAsync(
@@ -215,8 +217,8 @@ public interface IIridiumAdmin : IIridiumClient
     );
 
     /// <summary>
-    /// Lists what a run has done, in order: its effects with their arguments, its waits, and the lines that it took. The
-    /// tenant's worker replays its history for this, which changes and sends nothing.
+    /// Lists what a run has done, in order: its effects with their arguments, its waits, and the lines that it took.
+    /// The tenant's worker replays its history for this, which changes and sends nothing.
     /// </summary>
     /// <param name="run">Its <see cref="RunDescription.Number"/>. A retry continues the list of the failed run.</param>
     /// <param name="cancellationToken">Cancels the replay.</param>

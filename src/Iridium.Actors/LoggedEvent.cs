@@ -69,7 +69,9 @@ public sealed record EventQuery
     /// <summary>Only the events that are listed after the one with this <see cref="LoggedEvent.Number"/>.</summary>
     public long After { get; init; }
 
-    /// <summary>Whether the list begins with the latest event. It cannot be combined with <see cref="Waiting"/>.</summary>
+    /// <summary>
+    /// Whether the list begins with the latest event. It cannot be combined with <see cref="Waiting"/>.
+    /// </summary>
     public bool NewestFirst { get; init; }
 
     /// <summary>Whether to leave <see cref="LoggedEvent.Data"/> unread.</summary>

@@ -39,10 +39,14 @@ public sealed record RunDescription
     /// <summary>Its error, what it waits for, or why it was skipped or cancelled.</summary>
     public string? Reason { get; init; }
 
-    /// <summary>The line of source at which it waits; <see langword="null"/> unless it waits in an <c>await</c>.</summary>
+    /// <summary>
+    /// The line of source at which it waits; <see langword="null"/> unless it waits in an <c>await</c>.
+    /// </summary>
     public string? WaitingLine { get; init; }
 
-    /// <summary>When its wait ends at the latest; <see langword="null"/> if it does not wait, or has no deadline.</summary>
+    /// <summary>
+    /// When its wait ends at the latest; <see langword="null"/> if it does not wait, or has no deadline.
+    /// </summary>
     public DateTimeOffset? WaitsUntil { get; init; }
 
     /// <summary>The traceback of its error, if it has one.</summary>
@@ -55,7 +59,9 @@ public sealed record RunStep
     /// <summary>What kind of step it is.</summary>
     public required RunStepKind Kind { get; init; }
 
-    /// <summary>A call with its arguments, such as <c>mail.send('ada', 7)</c>; a line of source; or printed text.</summary>
+    /// <summary>
+    /// A call with its arguments, such as <c>mail.send('ada', 7)</c>; a line of source; or printed text.
+    /// </summary>
     public required string Text { get; init; }
 
     /// <summary>When it began; <see langword="null"/> for a line and for output.</summary>
@@ -67,7 +73,9 @@ public sealed record RunStep
     /// <summary>What a call has returned, as Python would print it; otherwise <see langword="null"/>.</summary>
     public string? Result { get; init; }
 
-    /// <summary>The exception that a call has raised, which the script may have caught; otherwise <see langword="null"/>.</summary>
+    /// <summary>
+    /// The exception that a call has raised, which the script may have caught; otherwise <see langword="null"/>.
+    /// </summary>
     public string? Error { get; init; }
 
     /// <summary>The place of a line; <see langword="null"/> for the other kinds.</summary>
@@ -89,7 +97,9 @@ public enum RunStepKind
     /// <summary>A line of the script that the run has taken. The first 100 of its latest attempt are listed.</summary>
     Line = 3,
 
-    /// <summary>What was printed from its start to its end, also by runs that share its variables. It comes last.</summary>
+    /// <summary>
+    /// What was printed from its start to its end, also by runs that share its variables. It comes last.
+    /// </summary>
     Output = 4,
 }
 

@@ -95,7 +95,9 @@ public sealed record WebhookActivity
     public IReadOnlyList<WebhookDelivery> Recent { get; init; } = [];
 
     internal static WebhookActivity Of(WebhookDelivery delivery) =>
-        delivery.IsDuplicate ? new() { Duplicates = 1, Recent = [delivery] } : new() { Accepted = 1, Recent = [delivery] };
+        delivery.IsDuplicate
+            ? new() { Duplicates = 1, Recent = [delivery] }
+            : new() { Accepted = 1, Recent = [delivery] };
 
     internal WebhookActivity Add(WebhookActivity later) =>
         new()

@@ -39,7 +39,9 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
     /// </summary>
     private static readonly TimeSpan BystanderTimeout = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Whether a program's owner gets no more time than a bystander, so that a page need not wait for it.</summary>
+    /// <summary>
+    /// Whether a program's owner gets no more time than a bystander, so that a page need not wait for it.
+    /// </summary>
     public bool IsBrief { get; init; }
 
     public IAsyncEnumerable<ListedProgram> ListAsync(ProgramQuery query, CancellationToken cancellationToken) =>

@@ -5,7 +5,9 @@ namespace Iridium.Actors.Operations;
 /// <summary>Lists the runs of one tenant. It activates and replays nothing.</summary>
 internal sealed class RunLister(string tenant, ClientContext context)
 {
-    /// <summary>Lists runs for a page. If a node does not answer at once, its runs do not say what they wait for.</summary>
+    /// <summary>
+    /// Lists runs for a page. If a node does not answer at once, its runs do not say what they wait for.
+    /// </summary>
     public Task<ListedRun[]> ListAsync(RunSelection query, CancellationToken cancellationToken) =>
         ListAsync(query, isBrief: true, cancellationToken);
 
@@ -34,7 +36,8 @@ internal sealed class RunLister(string tenant, ClientContext context)
 
     public async Task<ListedRun?> FindAsync(long number, CancellationToken cancellationToken)
     {
-        ListedRun[] found = await ListAsync(new RunSelection(1) { From = number }, cancellationToken).ConfigureAwait(false);
+        ListedRun[] found = await ListAsync(new RunSelection(1) { From = number }, cancellationToken)
+            .ConfigureAwait(false);
         return Array.Find(found, one => one.Number == number);
     }
 
@@ -56,7 +59,14 @@ internal sealed class RunLister(string tenant, ClientContext context)
         return Paging.ReadAllAsync<ListedRun>(selection.Limit, ReadAfterAsync, cancellationToken).Select(Describe);
 
         async Task<IReadOnlyList<ListedRun>> ReadAfterAsync(ListedRun? last) =>
-            await ListAsync(selection with { From = (last?.Number ?? query.Before) - 1 }, isBrief: false, cancellationToken)
+            await ListAsync(
+                    selection with
+                    {
+                        From = (last?.Number ?? query.Before) - 1,
+                    },
+                    isBrief: false,
+                    cancellationToken
+                )
                 .ConfigureAwait(false);
     }
 

@@ -24,10 +24,16 @@ internal sealed class RunStepReader(IridiumClient client)
         try
         {
             IProgramHistory history = await program.OpenHistoryAsync(cancellationToken).ConfigureAwait(false);
-            List<RunStep> steps = await Task.Run(() => Read(history, listed.Run.Key, cancellationToken), cancellationToken)
+            List<RunStep> steps = await Task.Run(
+                    () => Read(history, listed.Run.Key, cancellationToken),
+                    cancellationToken
+                )
                 .ConfigureAwait(false);
             // Without the run in its history, the program can be a successor, whose output is not the run's.
-            if (steps.Count > 0 && await ReadOutputAsync(program, listed.Run, cancellationToken).ConfigureAwait(false) is [_, ..] output)
+            if (
+                steps.Count > 0
+                && await ReadOutputAsync(program, listed.Run, cancellationToken).ConfigureAwait(false) is [_, ..] output
+            )
                 steps.Add(new RunStep { Kind = RunStepKind.Output, Text = output });
             return steps;
         }
@@ -37,11 +43,19 @@ internal sealed class RunStepReader(IridiumClient client)
         }
     }
 
-    private static async Task<string> ReadOutputAsync(ProgramHandle program, ProgramRun run, CancellationToken cancellationToken)
+    private static async Task<string> ReadOutputAsync(
+        ProgramHandle program,
+        ProgramRun run,
+        CancellationToken cancellationToken
+    )
     {
         long end = Math.Min(run.OutputEnd ?? long.MaxValue, run.OutputStart + MaxOutput);
         var text = new StringBuilder();
-        IAsyncEnumerable<OutputChunk> chunks = program.ReadOutputAsync(run.OutputStart, follow: false, cancellationToken);
+        IAsyncEnumerable<OutputChunk> chunks = program.ReadOutputAsync(
+            run.OutputStart,
+            follow: false,
+            cancellationToken
+        );
         await foreach (OutputChunk chunk in chunks.TakeWhile(chunk => chunk.Offset < end).ConfigureAwait(false))
             text.Append(chunk.Text.AsSpan(0, (int)(Math.Min(chunk.End, end) - chunk.Offset)));
         return text.ToString().TrimEnd('\n');
@@ -50,7 +64,10 @@ internal sealed class RunStepReader(IridiumClient client)
     private List<RunStep> Read(IProgramHistory history, long key, CancellationToken cancellationToken)
     {
         string call = ProgramRun.CallOf(key);
-        TimelineEntry[] entries = [.. history.GetTimeline(cancellationToken).Take(MaxEntries).Where(one => one.Call == call)];
+        TimelineEntry[] entries =
+        [
+            .. history.GetTimeline(cancellationToken).Take(MaxEntries).Where(one => one.Call == call),
+        ];
         if (Array.Find(entries, entry => !entry.IsStep) is not { } latest)
             return [];
         IEnumerable<(long Position, RunStep Step)> lines = history

@@ -52,13 +52,27 @@ internal static class EventRoutes
                 .Writes<EventReceipt>(ReceiveAsync),
             Get("listEvents", "/events", IridiumRoles.Read)
                 .WithSummary(
-                    "Lists the logged events with their data, by default the oldest first. Those that wait have a reason."
+                    "Lists the logged events with their data, by default the oldest first. Waiting ones have a reason."
                 )
-                .WithParameters(Subject, Type, Id, Since, Waiting, Deployment, Program, NewestFirst, Page.After, Page.Limit)
+                .WithParameters(
+                    Subject,
+                    Type,
+                    Id,
+                    Since,
+                    Waiting,
+                    Deployment,
+                    Program,
+                    NewestFirst,
+                    Page.After,
+                    Page.Limit
+                )
                 .Returns(ListAsync),
             Get("listEventTypes", "/event-types", IridiumRoles.Read | IridiumRoles.Deploy)
                 .WithSummary("Lists the events that the application has declared, each with a first script.")
-                .ReturnsPageOfAll(request => request.Client.ListEventTypes().ToAsyncEnumerable(), declared => declared.Type),
+                .ReturnsPageOfAll(
+                    request => request.Client.ListEventTypes().ToAsyncEnumerable(),
+                    declared => declared.Type
+                ),
             Delete("discardEvents", "/events", IridiumRoles.Operate)
                 .WithSummary("Cancels the runs of waiting events. It needs an id, a deployment or a program.")
                 .WithParameters(Id, Deployment, Program)

@@ -59,7 +59,13 @@ internal sealed class WebhookRoutes(IServiceProvider services)
     {
         string api = await request.GetPublicUrlAsync();
         bool showsCredentials = request.Caller.HasAny(IridiumRoles.Deploy);
-        foreach (WebhookDescription one in await request.Client.ListWebhooksAsync(api, showsCredentials, request.Cancellation))
+        foreach (
+            WebhookDescription one in await request.Client.ListWebhooksAsync(
+                api,
+                showsCredentials,
+                request.Cancellation
+            )
+        )
             yield return one;
     }
 

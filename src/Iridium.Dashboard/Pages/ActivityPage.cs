@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using Iridium.Actors.Store;
 using Iridium.Palladium.Errors;
@@ -26,14 +27,19 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations)
 
     public static async Task<Html> RenderAsync(Visit visit)
     {
-        List<Deployment> automations = await visit.Client.ListDeploymentsAsync(visit.Cancellation).Take(MaxAutomations).ToListAsync(visit.Cancellation);
+        List<Deployment> automations = await visit
+            .Client.ListDeploymentsAsync(visit.Cancellation)
+            .Take(MaxAutomations)
+            .ToListAsync(visit.Cancellation);
         return await new ActivityPage(visit, automations).RenderAsync();
     }
 
     public static async Task<Html> RenderDataAsync(Visit visit)
     {
         JsonElement? data = await visit.Client.Events.ReadDataAsync(visit.Number("number") ?? 0, visit.Cancellation);
-        string text = data is { } json ? Excerpt.Of(ProgramActions.Indent(json), MaxDataLength) : "It has no data that can be shown.";
+        string text = data is { } json
+            ? Excerpt.Of(ProgramActions.Indent(json), MaxDataLength)
+            : "It has no data that can be shown.";
         return $"""<li><pre tabindex="0">{text}</pre></li>""";
     }
 
@@ -48,51 +54,70 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations)
             isTimeline ? await TimelineAsync(subject)
             : status is null && visit.Text("automation") is null ? await LatestEventsAsync()
             : await LatestRunsAsync(status);
-        string? name = isTimeline ? Invisible.Escape(subject ?? (visit.Text("run") is null ? "One event" : "One run")) : null;
+        string? name = isTimeline
+            ? Invisible.Escape(subject ?? (visit.Text("run") is null ? "One event" : "One run"))
+            : null;
         Html heading = name is null ? (Html)$"Activity" : Breadcrumb(visit, "activity", "Activity", name);
         Html content = $"""
-            {TitleBar(heading, None, Search(subject))}{Outcome}<div>{(isTimeline ? None : await FiltersAsync(status))}</div>
+            {TitleBar(heading, None, Search(subject))}{Outcome}
+            <div>{(isTimeline ? None : await FiltersAsync(status))}</div>
             <div>{body}</div>
             """;
         return Layout.Render(visit, name ?? "Activity", "activity", content, isLive: true);
     }
 
     private Html Tenant =>
-        When(visit.Caller.Tenant != ProgramId.DefaultTenant, $"""<input type="hidden" name="tenant" value="{visit.Caller.Tenant}">""");
+        When(
+            visit.Caller.Tenant != ProgramId.DefaultTenant,
+            $"""<input type="hidden" name="tenant" value="{visit.Caller.Tenant}">"""
+        );
 
     private Html Search(string? subject) =>
         $"""
-            <form class="joined search" action="activity" role="search"><input type="search" name="subject" value="{subject}"
-              placeholder="What happened to…" aria-label="The subject or the id of an event" autocomplete="off" required>{Tenant}<button>Find</button></form>
+            <form class="joined search" action="activity" role="search">
+              <input type="search" name="subject" value="{subject}"
+              placeholder="What happened to…" aria-label="The subject or the id of an event"
+                autocomplete="off" required>{Tenant}<button>Find</button></form>
             """;
 
     private async Task<Html> FiltersAsync(RunStatus? chosen)
     {
         string? automation = visit.Text("automation");
-        Html options = Each(automations, one => $"""<option {When(one.Name == automation, $"selected")}>{one.Name}</option>""");
-        Html chips = Each(Statuses, status =>
-            $"""<a class="chip" href="{visit.LinkWith(("status", status))}" aria-current="{status == chosen}">{status?.ToString() ?? "All"}</a>"""
+        Html options = Each(automations, one =>
+            $"""<option {When(one.Name == automation, $"selected")}>{one.Name}</option>"""
         );
-        Html repair = chosen == RunStatus.Failed && automation is not null ? RepairActions.RenderButtons(visit, automation) : None;
+        Html chips = Each(Statuses, status => $"""
+                <a class="chip" href="{visit.LinkWith(("status", status))}"
+                  aria-current="{status == chosen}">{status?.ToString() ?? "All"}</a>
+                """);
+        Html repair =
+            chosen == RunStatus.Failed && automation is not null
+                ? RepairActions.RenderButtons(visit, automation)
+                : None;
         return $"""
-            {await ProblemsAsync()}
-            <div class="row totals"><form action="activity" data-filter><select name="automation" aria-label="Automation">
+            <div>{await DecisionsAsync()}</div>
+            <div class="row totals"><form action="activity" data-filter>
+              <select name="automation" aria-label="Automation">
               <option value="">All automations</option>{options}</select>
               <input type="hidden" name="status" value="{chosen}">{Tenant}</form>
               <div class="chips">{chips}</div><div class="row end grow">{repair}</div></div>
             """;
     }
 
-    /// <summary>Points to the calls that wait for this user's decision. Refused events are loaded afterward.</summary>
-    private async Task<Html> ProblemsAsync()
+    /// <summary>Points to the calls that wait for this user's decision.</summary>
+    private async Task<Html> DecisionsAsync()
     {
         bool canDecide = visit.Can(IridiumRoles.Approve) && visit.Site.Has("pending");
-        bool isAwaited = canDecide && await visit.Client.PendingCalls.ListAsync(new PendingCallQuery(), visit.Cancellation).AnyAsync(visit.Cancellation);
+        bool isAwaited =
+            canDecide
+            && await visit
+                .Client.PendingCalls.ListAsync(new PendingCallQuery(), visit.Cancellation)
+                .AnyAsync(visit.Cancellation);
         Html review = LinkButton(visit.Link("pending"), "Review", "small");
-        return $"""
-            <div data-keep data-part="{visit.Link("refused")}"></div>
-            <div>{When(isAwaited, Notice($"""<span class="grow">Some runs wait for a decision.</span>{review}""", "warn row"))}</div>
-            """;
+        return When(
+            isAwaited,
+            Notice($"""<span class="grow">Some runs wait for a decision.</span>{review}""", "warn row")
+        );
     }
 
     private Task<List<LoggedEvent>> ReadEventsAsync(EventQuery query, int count) =>
@@ -111,43 +136,78 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations)
 
     private async Task<Html> LatestEventsAsync()
     {
-        List<LoggedEvent> events = await ReadEventsAsync(new EventQuery { After = visit.Number("after") ?? 0 }, ShortPageSize + 1);
+        List<LoggedEvent> events = await ReadEventsAsync(
+            new EventQuery { After = visit.Number("after") ?? 0 },
+            ShortPageSize + 1
+        );
         ILookup<long?, ListedRun> runs = await ReadRunsAsync(events);
         Html rows = Each(events.Take(ShortPageSize), one =>
         {
             string link = visit.Link("activity", one.Subject is null ? ("event", one.Id) : ("subject", one.Subject));
-            Html title = $"{RunView.TypeOf(one.Type)} {Invisible.Escape(one.Subject ?? "")}";
-            Html silence = Each(ExplainSilence(one, runs[one.Number]), why => $"""<div class="muted clip">{why.Text}</div>""");
+            Html title = $"{RunView.TypeOf(one.Type)} <b>{Invisible.Escape(one.Subject ?? "")}</b>";
+            Html silence = Each(ExplainSilence(one, runs[one.Number]), why =>
+                $"""<div class="muted clip">{why.Text}</div>"""
+            );
             return Row(one.Number, link, title, $"{Each(runs[one.Number], Brief)}{silence}", one.PublishedAt);
         });
-        return List(rows, $"Nothing has happened yet. Each event appears here, with what your automations did.", "after", events.Count > ShortPageSize ? events[^2].Number : null);
+        return List(
+            rows,
+            $"Nothing has happened yet. Each event appears here, with what your automations did.",
+            "after",
+            events.Count > ShortPageSize ? events[^2].Number : null
+        );
     }
 
     private async Task<Html> LatestRunsAsync(RunStatus? status)
     {
-        var query = new RunSelection(ShortPageSize + 1, visit.Text("automation"), Status: status) { From = visit.Number("from") };
+        var query = new RunSelection(ShortPageSize + 1, visit.Text("automation"), Status: status)
+        {
+            From = visit.Number("from"),
+        };
         ListedRun[] runs = await visit.Client.Runs.ListAsync(query, visit.Cancellation);
-        Html rows = Each(runs.Take(ShortPageSize), run => Row(run.Number, RunView.LinkTo(visit, run), RunView.CauseOf(run), Brief(run), run.Run.StartedAt));
-        return List(rows, $"There are no {status?.ToString().ToLowerInvariant()} runs.", "from", runs.Length > ShortPageSize ? runs[^1].Number : null);
+        Html rows = Each(runs.Take(ShortPageSize), run =>
+            Row(run.Number, RunView.LinkTo(visit, run), RunView.CauseOf(run), Brief(run), run.Run.StartedAt)
+        );
+        return List(
+            rows,
+            $"There are no {status?.ToString().ToLowerInvariant()} runs.",
+            "from",
+            runs.Length > ShortPageSize ? runs[^1].Number : null
+        );
     }
 
-    private Html List(Html rows, Html empty, string parameter, long? next) =>
-        $"""<section class="card" id="latest">{(rows.IsEmpty ? Empty(empty) : $"""<ul class="list">{rows}</ul>""")}</section>{Pager(visit, parameter, next)}""";
+    private Html List(Html rows, Html empty, string parameter, long? next)
+    {
+        Html list = rows.IsEmpty ? Empty(empty) : $"""<ul class="list">{rows}</ul>""";
+        return $"""<section class="card" id="latest">{list}</section>{Pager(visit, parameter, next)}""";
+    }
 
     private static Html Row(long number, string link, Html title, Html outcome, DateTimeOffset time) =>
-        $"""<li data-path="{number}"><a href="{link}"><span class="what">{title}</span><div class="grow">{outcome}</div>{Time(time)}</a></li>""";
+        $"""
+            <li data-path="{number}"><a href="{link}"><span class="what">{title}</span>
+              <div class="grow">{outcome}</div>{Time(time)}</a></li>
+            """;
 
     private Html Brief(ListedRun run) =>
-        $"""<div class="clip">{RunsPage.StatusOf(run.Run.Status)} {run.Deployment} <span class="muted">{RunView.SummaryOf(visit, run)}</span></div>""";
+        $"""
+            <div class="clip">{RunsPage.StatusOf(run.Run.Status)} {run.Deployment}
+              <span class="muted">{RunView.SummaryOf(visit, run)}</span></div>
+            """;
 
     private async Task<Html> TimelineAsync(string? subject)
     {
         if (visit.Number("run") is { } number)
         {
-            ListedRun run = await visit.Client.Runs.FindAsync(number, visit.Cancellation) ?? throw Visit.NotFound("This run is no longer kept.");
+            ListedRun run = await visit.Client.Runs.FindAsync(number, visit.Cancellation)
+                ?? throw Visit.NotFound("This run is no longer kept.");
             return $"""<ol class="story">{Entry(run)}</ol>""";
         }
-        var query = new EventQuery { Subject = subject, Id = visit.Text("event"), After = visit.Number("after") ?? 0 };
+        var query = new EventQuery
+        {
+            Subject = subject,
+            Id = visit.Text("event"),
+            After = visit.Number("after") ?? 0,
+        };
         List<LoggedEvent> found = await ReadEventsAsync(query, ShortPageSize + 1);
         if (found.Count == 0 && subject is not null)
             found = await ReadEventsAsync(new EventQuery { Id = subject }, ShortPageSize);
@@ -155,15 +215,27 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations)
             return await NothingFoundAsync(subject);
         LoggedEvent[] events = [.. found.Take(ShortPageSize)];
         ILookup<long?, ListedRun> runs = await ReadRunsAsync(events);
-        List<(DateTimeOffset Time, Html Entry)> entries = [.. Enumerable.Reverse(events).Select(one => (one.PublishedAt, Entry(one, runs[one.Number])))];
+        List<(DateTimeOffset Time, Html Entry)> entries =
+        [
+            .. Enumerable.Reverse(events).Select(one => (one.PublishedAt, Entry(one, runs[one.Number]))),
+        ];
         // An automation that keeps variables for the subject also has its timers, and calls about it.
-        IEnumerable<string> programs = runs.SelectMany(same => same).Where(run => run.Program == $"{run.Deployment}/{subject}").Select(run => run.Program);
+        IEnumerable<string> programs = runs.SelectMany(same => same)
+            .Where(run => run.Program == $"{run.Deployment}/{subject}")
+            .Select(run => run.Program);
         foreach (string program in query.After == 0 ? programs.Distinct() : [])
         {
             var others = new RunSelection(ShortPageSize, Program: program) { OmitsEvents = true };
-            entries.AddRange((await visit.Client.Runs.ListAsync(others, visit.Cancellation)).Select(run => (run.Run.StartedAt, Entry(run))));
+            entries.AddRange(
+                (await visit.Client.Runs.ListAsync(others, visit.Cancellation)).Select(run =>
+                    (run.Run.StartedAt, Entry(run))
+                )
+            );
         }
-        Html earlier = found.Count > ShortPageSize ? LinkButton(visit.LinkWith(("after", events[^1].Number)), "Earlier events") : None;
+        Html earlier =
+            found.Count > ShortPageSize
+                ? LinkButton(visit.LinkWith(("after", events[^1].Number)), "Earlier events")
+                : None;
         Html latest = query.After > 0 ? LinkButton(visit.LinkWith(), "Latest events") : None;
         return $"""
             <div class="row pager">{earlier}{latest}</div>
@@ -171,68 +243,109 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations)
             """;
     }
 
-    /// <summary>Someone who types "invoice 7" or "7" is offered <c>invoice-7</c>, if recent subjects have that form.</summary>
+    /// <summary>
+    /// Someone who types "invoice 7" or "7" is offered <c>invoice-7</c>, if recent subjects have that form.
+    /// </summary>
     private async Task<Html> NothingFoundAsync(string? typed)
     {
         const string Digits = "0123456789";
-        string[] recent = [.. (await ReadEventsAsync(new EventQuery(), PageSize)).Select(one => one.Subject).OfType<string>().Distinct()];
+        List<LoggedEvent> latest = await ReadEventsAsync(new EventQuery(), PageSize);
+        string[] recent =
+        [
+            .. latest
+                .Where(one => !EventNames.IsSystem(one.Type))
+                .Select(one => one.Subject)
+                .OfType<string>()
+                .Distinct(),
+        ];
         string number = typed?[typed.AsSpan().TrimEnd(Digits).Length..] ?? "";
+        IEnumerable<string> guesses = recent
+            .Select(one => $"{one.AsSpan().TrimEnd(Digits)}{number}")
+            .Where(guess => number.Length > 0 && Encoding.UTF8.GetByteCount(guess) <= Names.MaxBytes);
         List<string> near = [];
-        foreach (string guess in recent.Select(one => $"{one.AsSpan().TrimEnd(Digits)}{number}").Distinct().Take(number.Length is > 0 and < 20 ? MaxGuesses : 0))
+        foreach (string guess in guesses.Distinct().Take(MaxGuesses))
         {
-            if (guess.Length <= typed!.Length + PageSize && await ReadEventsAsync(new EventQuery { Subject = guess }, 1) is [_])
+            if (await ReadEventsAsync(new EventQuery { Subject = guess }, 1) is [_])
                 near.Add(guess);
         }
-        Html links = Each(near.Count > 0 ? near : recent.Take(3), one => $""" <a href="{visit.Link("activity", ("subject", one))}">{Invisible.Escape(one)}</a>""");
-        Html hint = When(!links.IsEmpty, $"<br>{(near.Count > 0 ? "Did you mean:" : "The name must be exact, as in:")}{links}");
+        Html links = Each(near.Count > 0 ? near : recent.Take(3), one =>
+            $""" <a href="{visit.Link("activity", ("subject", one))}">{Invisible.Escape(one)}</a>"""
+        );
+        Html hint = When(
+            !links.IsEmpty,
+            $"<br>{(near.Count > 0 ? "Did you mean:" : "The name must be exact, as in:")}{links}"
+        );
         Html text = $"No such event has arrived, or it is too old to be kept. So no automation has run for it.{hint}";
         return $"""<section class="card">{Empty(text)}</section>""";
     }
 
     private Html Entry(ListedRun run) =>
-        Entry($"run {run.Number}", RunView.CauseOf(run), run.Run.StartedAt, None, RunView.Render(visit, run, obstacle: null));
+        Entry(
+            $"run {run.Number}",
+            RunView.CauseOf(run),
+            run.Run.StartedAt,
+            None,
+            RunView.Render(visit, run, obstacle: null)
+        );
 
     private Html Entry(LoggedEvent logged, IEnumerable<ListedRun> runs)
     {
         Html data = $"""
-            <details class="data" data-once data-source="{visit.Link("event-data", ("number", logged.Number))}"><summary>Data</summary>
+            <details class="data" data-once data-source="{visit.Link("event-data", ("number", logged.Number))}">
+              <summary>Data</summary>
               <ul data-keep></ul><p class="muted">Event {Invisible.Escape(logged.Id)}</p></details>
             """;
         Html silence = Each(ExplainSilence(logged, runs), why =>
         {
             Html action =
                 why.Automation is { } missed ? RedeliveryActions.RenderButton(visit, missed, logged)
-                : visit.Can(IridiumRoles.Deploy) ? LinkButton(visit.Link("editor", ("event", logged.Type)), "Write one", "small")
+                : visit.Can(IridiumRoles.Deploy)
+                    ? LinkButton(visit.Link("editor", ("event", logged.Type)), "Write one", "small")
                 : None;
             return $"""<li class="run row silence"><span class="grow muted">{why.Text}</span>{action}</li>""";
         });
         Html outcomes = $"{Each(runs, run => RunView.Render(visit, run, ObstacleOf(logged, run)))}{silence}";
-        return Entry($"event {logged.Number}", RunView.TypeOf(logged.Type), logged.PublishedAt, EventNames.IsSystem(logged.Type) ? None : data, outcomes);
+        return Entry(
+            $"event {logged.Number}",
+            RunView.TypeOf(logged.Type),
+            logged.PublishedAt,
+            EventNames.IsSystem(logged.Type) ? None : data,
+            outcomes
+        );
     }
 
     private static Html Entry(string id, Html title, DateTimeOffset time, Html data, Html runs) =>
         $"""
-            <li data-path="{id}"><div class="row"><h2>{title}</h2><span class="muted">{Period.Clock(time)} · {Time(time)}</span></div>
+            <li data-path="{id}"><div class="row"><h2>{title}</h2>
+              <span class="muted">{Period.Clock(time)} · {Time(time)}</span></div>
               {data}{When(!runs.IsEmpty, $"""<ul class="card">{runs}</ul>""")}</li>
             """;
 
     /// <summary>The log has the reason of an event's first queued run only.</summary>
     private string? ObstacleOf(LoggedEvent logged, ListedRun run) =>
-        automations.Find(one => one.Name == run.Deployment) is { State: DeploymentState.Paused } ? "the automation is paused"
+        automations.Find(one => one.Name == run.Deployment) is { State: DeploymentState.Paused }
+            ? "the automation is paused"
         : logged.Program == run.Program ? visit.Wording.Of(logged)
         : null;
 
     /// <summary>Says why the automations that subscribe to an event have no run for it, or that none does.</summary>
-    private IEnumerable<(string Text, Deployment? Automation)> ExplainSilence(LoggedEvent logged, IEnumerable<ListedRun> runs)
+    private IEnumerable<(string Text, Deployment? Automation)> ExplainSilence(
+        LoggedEvent logged,
+        IEnumerable<ListedRun> runs
+    )
     {
         // A schedule's event is for one handler, and a report of health is not for the automation that it is about.
         if (EventNames.IsSystem(logged.Type))
             yield break;
         Deployment[] subscribers =
         [
-            .. automations.Where(one => one.Triggers.Any(trigger => trigger.EventType is { } pattern && EventNames.Matches(pattern, logged.Type))),
+            .. automations.Where(one =>
+                one.Triggers.Any(trigger =>
+                    trigger.EventType is { } pattern && EventNames.Matches(pattern, logged.Type)
+                )
+            ),
         ];
-        if (subscribers.Length == 0 && !runs.Any())
+        if (subscribers.Length == 0 && !runs.Any() && automations.Count < MaxAutomations)
             yield return ("No automation handles this event.", null);
         foreach (Deployment missed in subscribers.ExceptBy(runs.Select(run => run.Deployment), one => one.Name))
         {

@@ -5,12 +5,22 @@ using static Iridium.Dashboard.Pages.Parts;
 namespace Iridium.Dashboard.Pages;
 
 /// <summary>The card of an automation: its switch, what starts it, how it last ran, and what needs attention.</summary>
-internal sealed record AutomationView(Visit Visit, IReadOnlyList<OpenRuns> Open, IReadOnlyList<JobDescription> Jobs)
+internal sealed record AutomationView(
+    Visit Visit,
+    IReadOnlyList<OpenRuns> Open,
+    IReadOnlyList<JobDescription> Jobs,
+    IReadOnlyList<Recipe> Recipes
+)
 {
     public static async Task<AutomationView> ReadAsync(Visit visit) =>
-        new(visit, await visit.Client.Runs.CountOpenAsync(visit.Cancellation), await visit.Client.Jobs.ListAsync(visit.Cancellation));
+        new(
+            visit,
+            await visit.Client.Runs.CountOpenAsync(visit.Cancellation),
+            await visit.Client.Jobs.ListAsync(visit.Cancellation),
+            await visit.Client.ListRecipesAsync(visit.Cancellation)
+        );
 
-    public string TitleOf(Deployment automation) => automation.Name;
+    public string TitleOf(Deployment automation) => RecipeOf(automation)?.Title ?? automation.Name;
 
     /// <param name="isListed">Whether it is one of many, and links to its own page.</param>
     public async Task<Html> RenderAsync(Deployment automation, bool isListed)
@@ -19,25 +29,36 @@ internal sealed record AutomationView(Visit Visit, IReadOnlyList<OpenRuns> Open,
         ListedRun? last = await FindLatestAsync(name, status: null);
         string page = Visit.Link("automation", ("name", name));
         Html heading = isListed ? Anchor(page, TitleOf(automation)) : $"{StateOf(automation.State)}";
-        Html state = When(isListed && automation.State != DeploymentState.Active, Badge(StateOf(automation.State), automation.State == DeploymentState.Paused ? "warn" : ""));
+        Html state = When(
+            isListed && automation.State != DeploymentState.Active,
+            Badge(StateOf(automation.State), automation.State == DeploymentState.Paused ? "warn" : "")
+        );
         Html lastRun = last is null
             ? Muted("Never")
-            : $"""<a href="{RunView.LinkTo(Visit, last)}">{RunsPage.StatusOf(last.Run.Status)}</a> {Time(last.Run.StartedAt)}""";
+            : $"""
+                <a href="{RunView.LinkTo(Visit, last)}">{RunsPage.StatusOf(last.Run.Status)}</a>
+                  {Time(last.Run.StartedAt)}
+                """;
         Html facts = $"""
-            {Fact("Runs", Triggers(automation))}{Fact("Last run", lastRun)}{Fact("Next run", NextRun(automation))}
+            {Fact("Runs", Triggers(automation.Triggers))}{Fact("Last run", lastRun)}
+            {Fact("Next run", NextRun(automation))}
             {Waiting(name)}
             """;
         bool hasSettings = isListed && !automation.Settings.IsEmpty;
         Html settings = When(hasSettings, $"""<div class="chips">{SettingsForm.Summary(automation.Settings)}</div>""");
+        // Activity knows an automation by its name, so a recipe's title does not replace that.
+        Html origin = When(automation.Recipe is not null, Badge($"Recipe: {name}", ""));
+        string? about = isListed ? null : RecipeOf(automation)?.Description;
         string edit = Visit.Can(IridiumRoles.Deploy) ? "Edit the code" : "View the code";
         return $"""
             <section class="card automation" data-path="{name}" aria-label="{TitleOf(automation)}">
-              <header>{SwitchActions.Render(Visit, automation)}<h2>{heading} {state}</h2><div class="row">
+              <header>{SwitchActions.Render(Visit, automation)}<h2>{heading} {state} {origin}</h2><div class="row">
                 {(hasSettings ? LinkButton(page, "Settings", "small") : None)}
                 {LinkButton(Visit.Link("activity", ("automation", name)), "Activity", "small")}
                 {LinkButton(Visit.Link("editor", ("name", name)), edit, "small")}</div></header>
-              <dl class="facts">{facts}</dl><div>{settings}</div>
-              <div class="problems">{await FailuresAsync(automation)}{RunningJobs(name)}{Warnings(automation)}</div>
+              {When(about is [_, ..], $"<p>{about}</p>")}<dl class="facts">{facts}</dl><div>{settings}</div>
+              <div class="problems">{await FailuresAsync(automation)}{RunningJobs(name)}
+                {Lag(automation)}{Warnings(automation)}</div>
             </section>
             """;
     }
@@ -50,9 +71,9 @@ internal sealed record AutomationView(Visit Visit, IReadOnlyList<OpenRuns> Open,
             _ => "Off",
         };
 
-    private static Html Triggers(Deployment automation)
+    public static Html Triggers(IEnumerable<DeploymentTrigger> triggers)
     {
-        IEnumerable<DeploymentTrigger> distinct = automation.Triggers.Select(one => one with { Handler = "" }).Distinct();
+        IEnumerable<DeploymentTrigger> distinct = triggers.Select(one => one with { Handler = "" }).Distinct();
         Html all = Each(distinct, one => $"<div>{Describe(one)}</div>");
         return all.IsEmpty ? Muted("Only when it is called") : all;
     }
@@ -79,7 +100,13 @@ internal sealed record AutomationView(Visit Visit, IReadOnlyList<OpenRuns> Open,
             [>= '0' and <= '7' and var day] => $"Every {(DayOfWeek)((day - '0') % 7)}",
             _ => null,
         };
-        bool isTime = TimeOnly.TryParseExact($"{hours}:{minutes}", "H:m", CultureInfo.InvariantCulture, DateTimeStyles.None, out TimeOnly time);
+        bool isTime = TimeOnly.TryParseExact(
+            $"{hours}:{minutes}",
+            "H:m",
+            CultureInfo.InvariantCulture,
+            DateTimeStyles.None,
+            out TimeOnly time
+        );
         return when is not null && isTime ? $"{when} at {time:HH:mm}" : literal;
     }
 
@@ -93,8 +120,12 @@ internal sealed record AutomationView(Visit Visit, IReadOnlyList<OpenRuns> Open,
             _ => Muted("At the next event"),
         };
 
+    private Recipe? RecipeOf(Deployment automation) => Recipes.FirstOrDefault(one => one.Name == automation.Recipe);
+
     private async Task<ListedRun?> FindLatestAsync(string name, RunStatus? status) =>
-        (await Visit.Client.Runs.ListAsync(new RunSelection(1, name, Status: status), Visit.Cancellation)).FirstOrDefault();
+        (
+            await Visit.Client.Runs.ListAsync(new RunSelection(1, name, Status: status), Visit.Cancellation)
+        ).FirstOrDefault();
 
     /// <returns>Null if there is none.</returns>
     public string? CountOf(string name, RunStatus status)
@@ -113,7 +144,10 @@ internal sealed record AutomationView(Visit Visit, IReadOnlyList<OpenRuns> Open,
     private async Task<Html> FailuresAsync(Deployment automation)
     {
         string name = automation.Name;
-        if (CountOf(name, RunStatus.Failed) is not { } count || await FindLatestAsync(name, RunStatus.Failed) is not { } latest)
+        if (
+            CountOf(name, RunStatus.Failed) is not { } count
+            || await FindLatestAsync(name, RunStatus.Failed) is not { } latest
+        )
             return None;
         string list = Visit.Link("activity", ("automation", name), ("status", RunStatus.Failed));
         bool isOlder = automation.Version > 1 && automation.DeployedAt > latest.Run.EndedAt;
@@ -121,23 +155,52 @@ internal sealed record AutomationView(Visit Visit, IReadOnlyList<OpenRuns> Open,
             <div class="notice bad row failures"><div class="grow"><strong>{count} failed</strong>
               {Muted(isOlder ? $"before version {automation.Version} was deployed" : null)}
               <div class="clip">{Visit.Wording.Of(latest.Run.Outcome)}</div></div>
-              {LinkButton(list, "Show them", "small")}{RunView.DebugButton(Visit, latest)}{RepairActions.RenderButtons(Visit, name)}</div>
+              {LinkButton(list, "Show", "small")}{RunView.DebugButton(Visit, latest)}
+              {RepairActions.RenderButtons(Visit, name)}</div>
             """;
     }
 
     private Html RunningJobs(string name) =>
-        Each(Jobs.Where(job => job.Deployment == name && job is { Status: JobStatus.Running, Action: JobAction.Retry or JobAction.Redeliver }), job => $"""
-                <div class="notice info"><meter value="{job.Processed}" max="{Math.Max(1, job.Total)}" aria-label="Progress"></meter>
-                  {(job.Action == JobAction.Retry ? "Retrying failed runs" : "Delivering missed events")}:
-                  {job.Processed:N0} of {job.Total:N0}</div>
-                """);
+        Each(
+            Jobs.Where(job =>
+                job.Deployment == name
+                && job is { Status: JobStatus.Running, Action: JobAction.Retry or JobAction.Redeliver }
+            ),
+            job =>
+                $"""
+                    <div class="notice info">
+                      <meter value="{job.Processed}" max="{Math.Max(1, job.Total)}" aria-label="Progress"></meter>
+                      {(job.Action == JobAction.Retry ? "Retrying failed runs" : "Delivering missed events")}:
+                      {job.Processed:N0} of {job.Total:N0}</div>
+                    """
+        );
+
+    private Html Lag(Deployment automation) =>
+        When(
+            automation.RecipeProblem is not null,
+            Notice(
+                $"""
+                <strong>The recipe's latest update is not installed.</strong>
+                  {Visit.Wording.OfService(automation.RecipeProblem)}
+                """,
+                "warn"
+            )
+        );
 
     private Html Warnings(Deployment automation) => Each(automation.Warnings, warning =>
         {
-            string line = Visit.Link("editor", ("name", automation.Name), ("file", warning.File), ("line", warning.Line));
+            string line = Visit.Link(
+                "editor",
+                ("name", automation.Name),
+                ("file", warning.File),
+                ("line", warning.Line)
+            );
             string hint = warning.Hint is null ? "" : $"; {warning.Hint}";
             return Notice(
-                $"""<strong>Warning</strong> in <a href="{line}">line {warning.Line}</a>: {Visit.Wording.OfService(warning.Message + hint)}""",
+                $"""
+                <strong>Warning</strong> in <a href="{line}">line {warning.Line}</a>:
+                  {Visit.Wording.OfService(warning.Message + hint)}
+                """,
                 "warn"
             );
         });

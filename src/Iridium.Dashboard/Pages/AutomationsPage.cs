@@ -32,7 +32,8 @@ internal static class AutomationsPage
         );
         Html content = $"""
             {TitleBar("Automations", None, add)}{Outcome}<div>{welcome}</div><div id="automations">{cards}</div>{pager}
-            <div>{(canAdd ? FirstScripts(visit) : None)}</div>
+            <div>{await RecipePage.RenderOffersAsync(visit, view.Recipes)}</div>
+              <div>{(canAdd ? FirstScripts(visit) : None)}</div>
             """;
         return Layout.Render(visit, "Automations", "automations", content, isLive: true);
     }
@@ -44,11 +45,12 @@ internal static class AutomationsPage
         IReadOnlyList<Deployment> versions = await visit
             .Client.GetDeploymentHandle(current.Name)
             .ListVersionsAsync(visit.Cancellation);
+        Html settings = SettingsForm.RenderCard(visit, current, view.CountOf(current.Name, RunStatus.Waiting));
         string title = view.TitleOf(current);
         Html content = $"""
             {TitleBar(Breadcrumb(visit, "automations", "Automations", title), None, None)}{Outcome}
             {await view.RenderAsync(current, isListed: false)}
-            <div class="columns"><div><div>{SettingsForm.RenderCard(visit, current, view.CountOf(current.Name, RunStatus.Waiting))}</div>
+            <div class="columns"><div><div>{settings}</div>
               {await RecentRunsAsync(visit, current)}</div>
               <div>{Versions(visit, versions)}{RedeliveryActions.RenderCard(visit, current)}</div></div>
             """;
@@ -63,7 +65,8 @@ internal static class AutomationsPage
     {
         Html rows = Each(visit.Client.ListEventTypes(), declared => $"""
                 <li><a href="{visit.Link("editor", ("event", declared.Type))}"><code>{declared.Type}</code>
-                  <span class="grow muted clip">{declared.Description}</span><span class="go">Start a script</span></a></li>
+                  <span class="grow muted clip">{declared.Description}</span>
+                    <span class="go">Start a script</span></a></li>
                 """);
         return When(
             !rows.IsEmpty,
@@ -77,10 +80,14 @@ internal static class AutomationsPage
 
     private static async Task<Html> RecentRunsAsync(Visit visit, Deployment current)
     {
-        ListedRun[] runs = await visit.Client.Runs.ListAsync(new RunSelection(ShownVersions, current.Name), visit.Cancellation);
+        ListedRun[] runs = await visit.Client.Runs.ListAsync(
+            new RunSelection(ShownVersions, current.Name),
+            visit.Cancellation
+        );
         Html rows = Each(runs, run => $"""
                 <li data-path="{run.Number}"><a href="{RunView.LinkTo(visit, run)}">
-                  <span class="grow clip">{RunView.CauseOf(run)}</span>{RunsPage.StatusOf(run.Run.Status)}{Time(run.Run.StartedAt)}</a></li>
+                  <span class="grow clip">{RunView.CauseOf(run)}</span>
+                    {RunsPage.StatusOf(run.Run.Status)}{Time(run.Run.StartedAt)}</a></li>
                 """);
         return Card(
             "Recent runs",
@@ -95,10 +102,17 @@ internal static class AutomationsPage
         {
             string? note = one.Note ?? (one.RolledBackTo is { } earlier ? $"Back to version {earlier}" : null);
             Html author = one.Author is null ? None : Muted($"by {one.Author}");
-            return $"""<li><strong>v{one.Version}</strong><span class="grow">{note} {author}</span>{Time(one.DeployedAt)}</li>""";
+            return $"""
+                <li><strong>v{one.Version}</strong><span class="grow">{note} {author}</span>
+                  {Time(one.DeployedAt)}</li>
+                """;
         });
         string plan = visit.Link("rollback-plan", ("name", visit.Name), ("version", versions[^1].Version));
         bool canUndo = versions.Count > 1 && visit.Can(IridiumRoles.Deploy);
-        return Card("Versions", $"""<ol class="list" id="versions">{rows}</ol>""", canUndo ? AskButton(plan, "Roll back…", "small") : None);
+        return Card(
+            "Versions",
+            $"""<ol class="list" id="versions">{rows}</ol>""",
+            canUndo ? AskButton(plan, "Roll back…", "small") : None
+        );
     }
 }

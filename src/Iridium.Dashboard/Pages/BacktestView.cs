@@ -65,7 +65,10 @@ internal static class BacktestView
     private static Html Failures(Visit visit, Backtest backtest) => Each(backtest.Failures, failure =>
         {
             string error = $"{failure.Location}  {visit.Wording.Of(failure.Error)}".TrimStart();
-            Html excuse = When(failure.Excuse is not null, Muted($"This does not stop the deploy: {visit.Wording.OfService(failure.Excuse)}."));
+            Html excuse = When(
+                failure.Excuse is not null,
+                Muted($"This does not stop the deploy: {visit.Wording.OfService(failure.Excuse)}.")
+            );
             Html debug = DebugLink(visit, failure);
             return PlanView.Row(
                 Badge(failure.Runs == 1 ? "Fails" : $"{failure.Runs} fail", failure.Excuse is null ? "bad" : "warn"),

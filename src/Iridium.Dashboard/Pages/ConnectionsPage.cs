@@ -2,7 +2,9 @@ using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
 
-/// <summary>How a customer's automations meet other services: secrets, webhooks, and the hosts that they can reach.</summary>
+/// <summary>
+/// How a customer's automations meet other services: secrets, webhooks, and the hosts that they can reach.
+/// </summary>
 internal static class ConnectionsPage
 {
     private const string Bearer = $"Bearer {SecretUse.Placeholder}";
@@ -24,11 +26,13 @@ internal static class ConnectionsPage
         Grants grants = await visit.Client.GetGrantsAsync(visit.Cancellation);
         Html content = $"""
             <h1>Connections</h1>{Outcome}
-            <div class="heading"><h2>Secrets</h2><p class="muted">Tokens and passwords for other services. A script names one, as in
+            <div class="heading"><h2>Secrets</h2>
+              <p class="muted">Tokens and passwords for other services. A script names one, as in
               <code>http.get(url, secret="crm")</code>. Nobody can read its value again.</p></div>
             <section class="card" id="secrets"><div>{SecretList(visit, secrets)}</div>
               {SecretForm(visit, secrets.FirstOrDefault(one => one.Name == visit.Text("secret")))}</section>
-            <div class="heading"><h2>Webhooks</h2><p class="muted">Addresses at which other services send you events.</p></div>
+            <div class="heading"><h2>Webhooks</h2>
+              <p class="muted">Addresses at which other services send you events.</p></div>
             {await WebhooksPage.RenderCardAsync(visit)}
             <div class="heading"><h2>Hosts that scripts can reach</h2>
               <p class="muted">A request to any other host fails. Ask your administrator to allow one.</p></div>
@@ -45,25 +49,33 @@ internal static class ConnectionsPage
         var use = new SecretUse
         {
             // Many people paste an address. One with a path is refused, because the secret would not be limited to it.
-            Host = host.StartsWith("https://", StringComparison.Ordinal) ? host["https://".Length..].TrimEnd('/') : host,
+            Host = host.StartsWith("https://", StringComparison.Ordinal)
+                ? host["https://".Length..].TrimEnd('/')
+                : host,
             Paths = visit.Optional("paths")?.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries),
             Header = place == "bearer" ? "Authorization" : FieldOf("header"),
-            Template = place == "bearer" ? Bearer : place == "header" ? visit.Optional("template") : null,
+            Template =
+                place == "bearer" ? Bearer
+                : place == "header" ? visit.Optional("template")
+                : null,
             Basic = FieldOf("basic"),
             Query = FieldOf("query"),
             Segment = FieldOf("segment"),
-            OAuth = place != "oauth"
-                ? null
-                : new OAuthClient
-                {
-                    TokenUrl = visit.Field("token-url").Trim(),
-                    ClientId = visit.Field("client").Trim(),
-                    Scope = visit.Optional("scope"),
-                    Audience = visit.Optional("audience"),
-                },
+            OAuth =
+                place != "oauth"
+                    ? null
+                    : new OAuthClient
+                    {
+                        TokenUrl = visit.Field("token-url").Trim(),
+                        ClientId = visit.Field("client").Trim(),
+                        Scope = visit.Optional("scope"),
+                        Audience = visit.Optional("audience"),
+                    },
         };
         await visit.Client.Secrets.SetAsync(name, visit.Field("value").Trim(), use, visit.Cancellation);
-        return Done($"""The secret is saved. Scripts can pass <code>secret="{name}"</code> in requests to {use.Host}.""");
+        return Done(
+            $"""The secret is saved. Scripts can pass <code>secret="{name}"</code> in requests to {use.Host}."""
+        );
 
         string? FieldOf(string wanted) => place == wanted ? visit.Field(wanted).Trim() : null;
     }
@@ -78,12 +90,20 @@ internal static class ConnectionsPage
     public static Html FieldFor(string choices, string label, string name, string? value, string placeholder = "") =>
         $"""
             <label class="grow" data-for="{choices}">{label}
-              <input name="{name}" value="{value}" placeholder="{placeholder}" autocomplete="off" spellcheck="false"></label>
+              <input name="{name}" value="{value}" placeholder="{placeholder}"
+                autocomplete="off" spellcheck="false"></label>
             """;
 
-    public static Html Choice(string label, string name, IEnumerable<(string Value, string Text)> options, string? chosen)
+    public static Html Choice(
+        string label,
+        string name,
+        IEnumerable<(string Value, string Text)> options,
+        string? chosen
+    )
     {
-        Html all = Each(options, one => $"""<option value="{one.Value}" {When(one.Value == chosen, $"selected")}>{one.Text}</option>""");
+        Html all = Each(options, one =>
+            $"""<option value="{one.Value}" {When(one.Value == chosen, $"selected")}>{one.Text}</option>"""
+        );
         return $"""<label class="grow">{label} <select name="{name}" data-choice>{all}</select></label>""";
     }
 
@@ -92,7 +112,10 @@ internal static class ConnectionsPage
             "Name",
             name,
             placeholder,
-            $"""required pattern="[A-Za-z0-9._\-]+" maxlength="64" title="Letters, digits, and . _ -" value="{value}" {When(value is not null, $"readonly")}"""
+            $"""
+            required pattern="[A-Za-z0-9._\-]+" maxlength="64" title="Letters, digits, and . _ -"
+              value="{value}" {When(value is not null, $"readonly")}
+            """
         );
 
     /// <summary>A form below a list. It is folded, unless the address names the item that it changes.</summary>
@@ -119,7 +142,8 @@ internal static class ConnectionsPage
             string place = Places.First(one => one.Value == PlaceOf(secret.Use)).Text;
             return $"""
                 <li data-path="{secret.Name}"><div class="grow"><strong>{secret.Name}</strong>
-                  <div class="muted">{place}, to {secret.Use.Host} {string.Join(", ", secret.Use.Paths ?? [])} · set {Time(secret.UpdatedAt)}</div></div>
+                  <div class="muted">{place}, to {secret.Use.Host} {string.Join(", ", secret.Use.Paths ?? [])}
+                    · set {Time(secret.UpdatedAt)}</div></div>
                   {buttons}</li>
                 """;
         });
@@ -144,10 +168,12 @@ internal static class ConnectionsPage
         if (visit.Client.Context.Options.Secrets.Keys.Length == 0)
             return $"""<footer class="muted">Secrets are not enabled here. Ask your administrator.</footer>""";
         SecretUse? use = changed?.Use;
+        Html paths = $"""value="{string.Join(", ", use?.Paths ?? [])}" """;
         Html fields = $"""
             {NameField("secret", changed?.Name, "crm")}
             <label class="grow">{(changed is null ? "Value" : "New value")}
-              <input name="value" type="password" required minlength="8" autocomplete="new-password" {When(changed is not null, $"autofocus")}></label>
+              <input name="value" type="password" required minlength="8" autocomplete="new-password"
+                {When(changed is not null, $"autofocus")}></label>
             {TextField("Sent only to this host", "host", "api.example.com", $"""required value="{use?.Host}" """)}
             {Choice("How it is sent", "place", Places, use is null ? null : PlaceOf(use))}
             {FieldFor("header", "Header", "header", use?.Header, "X-Api-Token")}
@@ -159,7 +185,7 @@ internal static class ConnectionsPage
             {FieldFor("oauth", "Client id", "client", use?.OAuth?.ClientId)}
             {FieldFor("oauth", "Scopes (optional)", "scope", use?.OAuth?.Scope)}
             {FieldFor("oauth", "Audience (optional)", "audience", use?.OAuth?.Audience)}
-            {TextField("Only these paths (optional)", "paths", "/v1/contacts", $"""value="{string.Join(", ", use?.Paths ?? [])}" """)}
+            {TextField("Only these paths (optional)", "paths", "/v1/contacts", paths)}
             """;
         string title = changed is null ? "Add a secret" : $"Change {changed.Name}";
         return FoldedForm(visit.Link("set-secret"), title, isOpen: changed is not null, fields, "Save the secret");
@@ -169,6 +195,8 @@ internal static class ConnectionsPage
     {
         string[] hosts = [.. grants.HttpHosts ?? [], .. grants.PrivateHosts ?? []];
         Html chips = Each(hosts, host => $"""<span class="chip">{(host == "*" ? "Any public host" : host)}</span>""");
-        return hosts.Length == 0 ? Empty($"Scripts cannot send requests to any host.") : $"""<div class="chips">{chips}</div>""";
+        return hosts.Length == 0
+            ? Empty($"Scripts cannot send requests to any host.")
+            : $"""<div class="chips">{chips}</div>""";
     }
 }

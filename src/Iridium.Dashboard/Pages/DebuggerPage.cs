@@ -53,11 +53,16 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
     {
         ProgramDescription? program = await visit.DescribeDebuggedAsync();
         // Going forward must reach what the program has done since the history was loaded.
-        long? needed = visit.Text("do") is "continue" or "failure" or "run" ? null : visit.Number("end") ?? visit.Number("at");
+        long? needed = visit.Text("do") is "continue" or "failure" or "run"
+            ? null
+            : visit.Number("end") ?? visit.Number("at");
         Html content = await visit.UseHistoryAsync(program, needed, history =>
             new DebuggerPage(visit, program, history).Render()
         );
-        string name = program is null ? "a draft" : visit.IsConsole ? PlainName(program.Id.Name) : program.Id.Name;
+        string name =
+            program is null ? "a draft"
+            : visit.IsConsole ? PlainName(program.Id.Name)
+            : program.Id.Name;
         return Layout.Render(visit, $"Debug {name}", visit.IsConsole ? "activity" : "programs", content);
     }
 
@@ -103,7 +108,10 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
     {
         if (program is null)
             return TitleBar("Debugger", Muted("A run of the draft. Nothing was changed or sent."), None);
-        string parent = visit.Link(visit.IsConsole ? "automation" : "program", ("name", visit.IsConsole ? program.Deployment : program.Id.Name));
+        string parent = visit.Link(
+            visit.IsConsole ? "automation" : "program",
+            ("name", visit.IsConsole ? program.Deployment : program.Id.Name)
+        );
         string name = visit.IsConsole ? PlainName(program.Id.Name) : program.Id.Name;
         string editor = visit.Link(
             "editor",
@@ -199,7 +207,8 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
         if (history.GetTimeline(visit.Cancellation).FirstOrDefault(isWanted) is not { } entry)
         {
             history.GoTo(at ?? history.End);
-            return When(at is null, $"""<div class="notice">The retained history has no {(visit.Text("do") == "run" ? "such run" : "failed call")}.</div>""");
+            string wanted = visit.Text("do") == "run" ? "such run" : "failed call";
+            return When(at is null, Notice($"The retained history has no {wanted}."));
         }
         history.GoTo(entry, visit.Cancellation);
         return When(

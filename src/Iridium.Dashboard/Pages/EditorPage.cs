@@ -16,6 +16,13 @@ internal static class EditorPage
     private const int RecentEvents = 200,
         EventsPerType = 3;
 
+    private const string AboutPlan =
+        "The plan shows what this code would have done with your recent events. You deploy from there.";
+
+    private const string AboutRecipe =
+        "This is a recipe. If you deploy a change to its code, it becomes your own, and no longer gets the recipe's "
+        + "updates. Changing a setting does not do that.";
+
     private const string Template = """"
         """A counter. Its variables are its state, and its functions are its messages."""
 
@@ -51,16 +58,23 @@ internal static class EditorPage
             ?? (0, new ProgramSource(TemplateFor(visit, declared), $"{name ?? "main"}.py"));
         (string, object?)[] target = [("name", name), ("version", version)];
         string parent = version == 0 ? visit.Link(list) : visit.Link(item, ("name", name));
+        string parentTitle = name ?? (visit.IsConsole ? "Automations" : "Deployments");
         Html stubs = Each(modules, stub => Text("data-stub", stub.File, stub.Text));
+        bool isRecipe =
+            version > 0 && await visit.Client.GetDeploymentAsync(name!, visit.Cancellation) is { Recipe: not null };
         Html reference = ReferenceCard(visit, declared);
         Html actions = visit.Can(IridiumRoles.Deploy)
-            ? $"{DeployCard(visit, target)}{reference}{await TrialCardAsync(visit, declared, target)}{TestCard(visit, target)}"
+            ? $"""
+                {DeployCard(visit, target)}{reference}
+                {await TrialCardAsync(visit, declared, target)}{TestCard(visit, target)}
+                """
             : (Html)$"{Card("Deploy", Empty($"You can read these files, but not deploy them."))}{reference}";
         Html content = $"""
             <link rel="stylesheet" href="{Assets.Link("editor.css")}">
             <link rel="stylesheet" href="{Assets.Link("monaco/editor.main.css")}">
-            <div class="title"><h1><a class="muted" href="{parent}">{name ?? (visit.IsConsole ? "Automations" : "Deployments")}</a>
+            <div class="title"><h1><a class="muted" href="{parent}">{parentTitle}</a>
               <span class="muted">/</span> {(version == 0 ? $"New {item}" : $"Edit version {version}")}</h1></div>
+            {When(isRecipe && visit.Can(IridiumRoles.Deploy), Notice($"{AboutRecipe}", "warn"))}
             <div class="notice info row" id="restored" hidden><span class="grow"></span>
               <button id="discard">Discard the draft</button></div>
             <div class="columns"><div>{Workspace(visit, source, target)}</div><div>{actions}</div></div>
@@ -79,22 +93,31 @@ internal static class EditorPage
         return Layout.Render(visit, name is null ? $"New {item}" : $"Edit {name}", list, content);
     }
 
-    /// <summary>Returns the first script for the event that the address names, or else for the first declared one.</summary>
+    /// <summary>
+    /// Returns the first script for the event that the address names, or else for the first declared one.
+    /// </summary>
     private static string TemplateFor(Visit visit, IReadOnlyList<EventDeclaration> declared)
     {
         if (visit.Text("event") is not { } type)
-            return declared is [var first, ..] ? first.FirstScript : visit.IsConsole ? Schedule : Template;
-        EventNames.ValidateType(type);
-        return FirstScripts.For(type, visit.Client.HostFunctions);
+            return declared is [var first, ..] ? first.FirstScript
+                : visit.IsConsole ? Schedule
+                : Template;
+        return EventNames.IsType(type)
+            ? FirstScripts.For(type, visit.Client.HostFunctions)
+            : throw new BadHttpRequestException("'event' must be one type of events, such as invoice.paid.");
     }
 
     /// <summary>Lists the product's events. The script adds their fields, and the functions, from the stubs.</summary>
     private static Html ReferenceCard(Visit visit, IReadOnlyList<EventDeclaration> declared)
     {
-        Html insert = When(visit.Can(IridiumRoles.Deploy), $"""<button class="small" type="button">Add a handler</button>""");
+        Html insert = When(
+            visit.Can(IridiumRoles.Deploy),
+            $"""<button class="small" type="button">Add a handler</button>"""
+        );
         Html events = Each(declared, one => $"""
                 <details class="function" data-event="{one.Type}"><summary><code>{one.Type}</code></summary>
-                  <div class="about">{When(one.Description.Length > 0, $"<p>{one.Description}</p>")}<dl></dl>{insert}</div></details>
+                  <div class="about">{When(one.Description.Length > 0, $"<p>{one.Description}</p>")}
+                    <dl></dl>{insert}</div></details>
                 """);
         Html lists = $"""
             <div id="reference">{When(declared.Count > 0, $"<h3>Events</h3>{events}")}
@@ -155,11 +178,13 @@ internal static class EditorPage
 
     private static Html DeployCard(Visit visit, (string, object?)[] target)
     {
-        Html name = visit.Text("name") is null ? TextField("Name", "deployment", "Such as reminders", $"required") : None;
+        Html name = visit.Text("name") is null
+            ? TextField("Name", "deployment", "Such as reminders", $"required")
+            : None;
         Html fields = $"""
             <div class="reply" id="problems" aria-live="polite"></div>{name}{NoteField("What changes, and why")}
             <button id="show-plan" data-progress="planning">Show the plan</button>
-            {When(visit.IsConsole, $"""<p class="muted hint">The plan shows what this code would have done with your recent events. You deploy from there.</p>""")}
+            {When(visit.IsConsole, $"""<p class="muted hint">{AboutPlan}</p>""")}
             <div class="row" id="planning" hidden><progress class="grow" aria-label="Progress of the plan"></progress>
               <button type="button">Cancel</button></div>
             """;

@@ -46,6 +46,15 @@ internal static class EventsPage
     )
     {
         activity ??= await visit.Client.GetActivityAsync(visit.Cancellation);
+        IEnumerable<IGrouping<string, RecentRejection>> rejected = activity
+            .SelectMany(node => node.Rejections)
+            .Where(one => one.LastAt >= since)
+            .OrderByDescending(one => one.LastAt)
+            .GroupBy(one => one.What);
+        Html rejections = Each(rejected.Take(ShownReasons), same => $"""
+                <li>{Invisible.Escape(same.Key)}: {Count(same.Sum(one => one.Count), "time")}, most recently
+                  {Time(same.First().LastAt)}. {Invisible.Escape(visit.Wording.Of(same.First().Reason))}</li>
+                """);
         List<LoggedEvent> oldest = await ListAsync(visit, after: 0).Take(MaxCounted).ToListAsync(visit.Cancellation);
         DateTimeOffset overdue = DateTimeOffset.UtcNow.AddMinutes(-1);
         LoggedEvent[] held = [.. oldest.Where(one => one.Reason != LoggedEvent.OnItsWay || one.Time < overdue)];
@@ -61,28 +70,11 @@ internal static class EventsPage
               <a class="button small" href="{visit.Link("events", ScopeOf(visit))}">Show the events</a></div>
             """
         );
-        return $"{Rejected(visit, since, activity)}{waiting}";
-    }
-
-    /// <summary>Renders what never became an event. Each node must be asked, so the console loads this afterward.</summary>
-    public static async Task<Html> RenderRefusedAsync(Visit visit) =>
-        Rejected(visit, DateTimeOffset.UtcNow.AddDays(-1), await visit.Client.GetActivityAsync(visit.Cancellation));
-
-    private static Html Rejected(Visit visit, DateTimeOffset since, IReadOnlyList<NodeActivity> activity)
-    {
-        IEnumerable<IGrouping<string, RecentRejection>> rejected = activity
-            .SelectMany(node => node.Rejections)
-            .Where(one => one.LastAt >= since)
-            .OrderByDescending(one => one.LastAt)
-            .GroupBy(one => one.What);
-        Html rejections = Each(rejected.Take(ShownReasons), same => $"""
-                <li>{Invisible.Escape(same.Key)}: {Count(same.Sum(one => one.Count), "time")}, most recently
-                  {Time(same.First().LastAt)}. {Invisible.Escape(visit.Wording.OfService(same.First().Reason))}</li>
-                """);
-        return When(
+        Html notice = When(
             !rejections.IsEmpty,
             $"""<div class="notice bad" id="rejected"><strong>Rejected</strong><ul>{rejections}</ul></div>"""
         );
+        return $"{notice}{waiting}";
     }
 
     private static EventQuery QueryOf(Visit visit) =>

@@ -84,9 +84,10 @@ internal static class Layout
             $"""<a href="{visit.Address(one.Path)}" aria-current="{one.Path == section}">{one.Title}</a>"""
         );
         DashboardRoute? other = visit.SeesCluster ? visit.Site.SectionsOf(!isConsole).FirstOrDefault() : null;
+        string otherTitle = isConsole ? "Operations" : "Automations";
         Html otherView = When(
             other is not null,
-            $"""<a class="button" id="view" href="{visit.Address(other!.Path)}">{(isConsole ? "Operations" : "Automations")}</a>"""
+            $"""<a class="button" id="view" href="{visit.Address(other!.Path)}">{otherTitle}</a>"""
         );
         Html signOut = When(
             TokenSignIn.IsSignedIn(visit.Context),

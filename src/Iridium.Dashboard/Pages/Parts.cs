@@ -115,7 +115,10 @@ internal static class Parts
     public static Html ProgramLink(Visit visit, string name) =>
         visit.IsConsole
             ? (Html)$"{PlainName(name)}"
-            : When(name.Length > 0, $"""<a href="{visit.Link("program", ("name", name))}">{Invisible.Escape(name)}</a>""");
+            : When(
+                name.Length > 0,
+                $"""<a href="{visit.Link("program", ("name", name))}">{Invisible.Escape(name)}</a>"""
+            );
 
     public static string PlainName(string program) =>
         program.Split('/', 2) is [var automation, var subject] && !EventNames.IsOwnKey(subject)

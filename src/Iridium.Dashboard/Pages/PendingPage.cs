@@ -18,7 +18,12 @@ internal static class PendingPage
                 ? Each(calls, call => Render(visit, call))
                 : $"""<section class="card">{Empty(empty)}</section>""";
         Html title = $"""<div class="title"><h1>Pending calls</h1>{ScopeChip(visit)}</div>""";
-        return Layout.Render(visit, "Pending", visit.IsConsole ? "activity" : "pending", $"""<div class="single">{title}{list}{pager}</div>""");
+        return Layout.Render(
+            visit,
+            "Pending",
+            visit.IsConsole ? "activity" : "pending",
+            $"""<div class="single">{title}{list}{pager}</div>"""
+        );
     }
 
     public static async Task<Html> CompleteAsync(Visit visit)

@@ -10,31 +10,44 @@ internal static class PlanView
     /// <summary>Matches the length of the lists in the text of a <c>DeploymentPlan</c>.</summary>
     private const int MaxShown = 10;
 
-    public static Html Render(Visit visit, DeploymentPlan plan) =>
-        $"{Upgrade(visit, plan)}{BacktestView.Render(visit, plan)}";
+    public static Html Render(Visit visit, DeploymentPlan plan)
+    {
+        (Html verdict, Html details) = Upgrade(visit, plan);
+        Html backtest = BacktestView.Render(visit, plan);
+        Html differences = Differences(visit, plan);
+        if (!visit.IsConsole || plan.Backtest is not { TotalSubjects: > 0 })
+            return $"{verdict}{details}{differences}{backtest}";
+        // The backtest says in a customer's terms what the replayed calls say too.
+        Html folded =
+            $"""<details class="replayed"><summary>Single runs that differ</summary>{differences}</details>""";
+        return $"{verdict}{backtest}{details}{When(!differences.IsEmpty, folded)}";
+    }
 
-    private static Html Upgrade(Visit visit, DeploymentPlan plan)
+    private static (Html Verdict, Html Details) Upgrade(Visit visit, DeploymentPlan plan)
     {
         if (plan.StartFailure is { } failure)
-            return Problem("The top-level code fails.", visit.Wording.Of(failure));
+            return (Problem("The top-level code fails.", visit.Wording.Of(failure)), None);
         if (plan is { FromVersion: 0, HasFailures: true })
-            return $"{Verdict(plan, visit.Wording)}{Failures(visit, plan)}";
+            return ($"{Verdict(plan, visit.Wording)}{Failures(visit, plan)}", None);
         Html warnings = Rows(plan.WarningLines.Select(line => visit.Wording.OfService(line)), "Warning", "warn");
         Html items = $"{warnings}{Each(plan.Items, item => Item(visit, item))}";
         if (plan.FromVersion == 0)
-            return $"""
-                <div class="notice">{visit.Wording.OfService("This creates the deployment")} <code>{plan.Deployment}</code>.
-                {When(plan.Backtest is null && !visit.IsConsole, $"The first call to a key creates its instance.")}
-                </div><ul class="plan">{items}</ul>
-                """;
+        {
+            Html creates = $"{visit.Wording.OfService("This creates the deployment")} <code>{plan.Deployment}</code>.";
+            Html first = When(
+                plan.Backtest is null && !visit.IsConsole,
+                $" The first call to a key creates its instance."
+            );
+            return (Notice($"{creates}{first}"), $"""<ul class="plan">{items}</ul>""");
+        }
         if (plan.FromVersion == plan.ToVersion)
-            return Notice($"Version {plan.FromVersion} has this source already.");
+            return (Notice($"Version {plan.FromVersion} has this source already."), None);
         Html waiting = When(
             plan.WaitingEvents > 0,
             Row(Badge("Waiting", ""), $"{Count(plan.WaitingEvents, "event")}, for the new handlers")
         );
         Html changes = $"""<ul class="plan">{items}{waiting}{Rejections(visit, plan)}</ul>""";
-        return $"{Verdict(plan, visit.Wording)}{Failures(visit, plan)}{changes}{Differences(visit, plan)}";
+        return ($"{Verdict(plan, visit.Wording)}{Failures(visit, plan)}", changes);
     }
 
     private static Html Rejections(Visit visit, DeploymentPlan plan) =>
@@ -50,12 +63,13 @@ internal static class PlanView
     {
         if (plan.Differences.IsEmpty)
             return None;
+        string calls = visit.Wording.OfService("recent calls");
         long different = plan.FixedCalls + plan.ChangedCalls;
         Html rows = Each(plan.Differences.CountBy(difference => difference).Take(MaxShown), same =>
             Difference(visit, same.Key, same.Value)
         );
         return $"""
-            <h3>{different:N0} of {plan.ReplayedCalls:N0} recent calls would have gone differently</h3>
+            <h3>{different:N0} of {plan.ReplayedCalls:N0} {calls} would have gone differently</h3>
             <ul class="plan">{rows}</ul>
             """;
     }
@@ -88,14 +102,14 @@ internal static class PlanView
         };
 
         Html Notice(string tone, Html verdict, string detail) =>
-            $"""<div class="notice {tone}"><strong>{verdict}</strong> {Counts(plan)} {detail}</div>""";
+            $"""<div class="notice {tone}"><strong>{verdict}</strong> {Counts(plan, wording)} {detail}</div>""";
     }
 
-    private static Html Counts(DeploymentPlan plan) =>
+    private static Html Counts(DeploymentPlan plan, Wording wording) =>
         plan.ReplayedCalls == 0
             ? When(plan is { Tried: > 0, Backtest: null }, $"No calls were replayed.")
-            : $"Recent calls: {plan.FixedCalls:N0} fixed, {plan.NewlyFailingCalls:N0} newly failing, "
-                + $"{plan.ChangedCalls:N0} changed.";
+            : $"{wording.OfService("Recent calls")}: {plan.FixedCalls:N0} fixed, "
+                + $"{plan.NewlyFailingCalls:N0} newly failing, {plan.ChangedCalls:N0} changed.";
 
     private static Html Failures(Visit visit, DeploymentPlan plan)
     {

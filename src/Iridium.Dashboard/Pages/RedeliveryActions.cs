@@ -15,10 +15,12 @@ internal static class RedeliveryActions
         if (!CanRedeliver(visit, automation) || !hasEvents)
             return None;
         Html form = $"""
-            <form class="call" method="post" action="{visit.Link("try-redeliver", ("name", automation.Name))}" data-target="sheet">
-              <p class="muted">It has not seen the events from before you added it, or from while it was off.</p>
+            <form class="call" method="post" action="{visit.Link("try-redeliver", ("name", automation.Name))}"
+              data-target="sheet">
+              <p class="muted">Let it catch up on events from before you added it, or from while it was off.</p>
               <label class="grow">Events of <select name="since"><option value="24h">the last 24 hours</option>
-                <option value="7d">the last 7 days</option><option value="30d">the last 30 days</option></select></label>
+                <option value="7d">the last 7 days</option>
+                  <option value="30d">the last 30 days</option></select></label>
               <button>Deliver…</button></form>
             """;
         return Card("Missed events", form);
@@ -28,7 +30,12 @@ internal static class RedeliveryActions
     {
         // Without a subject, the events can be selected only by their time.
         object? since = missed.Subject is null ? $"{missed.PublishedAt.UtcDateTime:O}" : null;
-        string link = visit.Link("try-redeliver", ("name", automation.Name), ("subject", missed.Subject), ("since", since));
+        string link = visit.Link(
+            "try-redeliver",
+            ("name", automation.Name),
+            ("subject", missed.Subject),
+            ("since", since)
+        );
         return CanRedeliver(visit, automation) ? AskButton(link, "Deliver now…", "small") : None;
     }
 
@@ -36,7 +43,9 @@ internal static class RedeliveryActions
     {
         string? since = visit.Text("since") ?? (visit.Field("since") is [_, ..] chosen ? chosen : null);
         RedeliveryOptions options = OptionsOf(visit, since);
-        RedeliveryPreview preview = await visit.Client.GetDeploymentHandle(visit.Name).PreviewRedeliveryAsync(options, visit.Cancellation);
+        RedeliveryPreview preview = await visit
+            .Client.GetDeploymentHandle(visit.Name)
+            .PreviewRedeliveryAsync(options, visit.Cancellation);
         Html start = When(
             preview.LogStartsAt > options.Since,
             $"""<p class="muted">Your events are kept back to {Period.Clock(preview.LogStartsAt!.Value)}.</p>"""
@@ -45,21 +54,33 @@ internal static class RedeliveryActions
             return $"<h2>Nothing to deliver</h2><p>{visit.Name} has missed none of these events.</p>{start}";
         string count = $"{(preview.IsComplete ? "" : "at least ")}{Count(preview.Count, "event")}";
         IReadOnlyList<string> overtaken = preview.SubjectsWithLaterEvents;
-        string names = string.Join(", ", overtaken.Take(MaxNamed).Select(subject => Invisible.Escape(subject))) + (overtaken.Count > MaxNamed ? " and others" : "");
+        string names =
+            string.Join(", ", overtaken.Take(MaxNamed).Select(subject => Invisible.Escape(subject)))
+            + (overtaken.Count > MaxNamed ? " and others" : "");
         Html order = When(
             overtaken.Count > 0,
             Notice($"It has already handled later events of {names}, so these would arrive out of order.", "warn")
         );
         Html about = When(options.Subject is not null, $" about {Invisible.Escape(options.Subject!)}");
-        Html text = $"<p>{visit.Name} has missed {count}{about}. It will run as if they were new, with real effects.</p>{order}{start}";
+        Html text = $"""
+            <p>{visit.Name} has missed {count}{about}.
+              It will run as if they were new, with real effects.</p>{order}{start}
+            """;
         // The time is fixed here, so that what is delivered is what was counted.
-        string link = visit.Link("redeliver", ("name", visit.Name), ("subject", options.Subject), ("since", options.Since?.UtcDateTime.ToString("O")));
+        string link = visit.Link(
+            "redeliver",
+            ("name", visit.Name),
+            ("subject", options.Subject),
+            ("since", options.Since?.UtcDateTime.ToString("O"))
+        );
         return Question("Deliver the missed events?", text, Button(link, $"Deliver {count}", style: "primary"));
     }
 
     public static async Task<Html> StartAsync(Visit visit)
     {
-        await visit.Client.GetDeploymentHandle(visit.Name).StartRedeliveryAsync(OptionsOf(visit, visit.Text("since")), visit.Cancellation);
+        await visit
+            .Client.GetDeploymentHandle(visit.Name)
+            .StartRedeliveryAsync(OptionsOf(visit, visit.Text("since")), visit.Cancellation);
         return Done($"The events are being delivered to {visit.Name}.");
     }
 

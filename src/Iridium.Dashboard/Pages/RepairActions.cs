@@ -2,7 +2,9 @@ using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
 
-/// <summary>Retries or dismisses all failed runs of an automation, as a batch. A retry is tried on copies first.</summary>
+/// <summary>
+/// Retries or dismisses all failed runs of an automation, as a batch. A retry is tried on copies first.
+/// </summary>
 internal static class RepairActions
 {
     /// <summary>Each trial is a replay, and the user waits for them all.</summary>
@@ -32,19 +34,28 @@ internal static class RepairActions
         Html verdict = failing is [var first, ..]
             ? Notice(
                 $"""
-                <strong>Tried on copies, {failing.Length:N0} of {preview.Trials.Length:N0} would not get further.</strong>
+                <strong>Tried on copies, {failing.Length:N0} of {preview.Trials.Length:N0}
+                  would not get further.</strong>
                 If the cause is in the code, correct it first.<pre>{visit.Wording.Of(first.Detail)}</pre>
                 """,
                 "warn"
             )
-            : When(!preview.Trials.IsEmpty, Notice($"<strong>Tried on copies, none fails again.</strong> Nothing was changed or sent.", "good"));
+            : When(
+                !preview.Trials.IsEmpty,
+                Notice($"<strong>Tried on copies, none fails again.</strong> Nothing was changed or sent.", "good")
+            );
         Html text = $"""
-            <p>Each continues at the step that failed, with the current code. What it has already done is not repeated.</p>
+            <p>Each continues at the step that failed, with the current code.
+              What it has already done is not repeated.</p>
             {verdict}
             """;
         // Each preview has its own key, so a second click starts no second job.
         string link = visit.Link("repair", ("name", visit.Name), ("do", JobAction.Retry), ("key", Guid.NewGuid()));
-        return Question($"Retry the failed runs of {visit.Name}?", text, Button(link, $"Retry {Count(preview.Count, "run")}", style: "primary"));
+        return Question(
+            $"Retry the failed runs of {visit.Name}?",
+            text,
+            Button(link, $"Retry {Count(preview.Count, "run")}", style: "primary")
+        );
     }
 
     public static async Task<Html> StartAsync(Visit visit)
@@ -55,10 +66,26 @@ internal static class RepairActions
             nameof(JobAction.Dismiss) => JobAction.Dismiss,
             _ => throw new BadHttpRequestException("'do' must be Retry or Dismiss."),
         };
-        await visit.Client.Jobs.StartAsync(BatchOf(visit, action) with { IdempotencyKey = visit.Text("key") }, visit.Cancellation);
-        return Done($"The failed runs of {visit.Name} are being {(action == JobAction.Retry ? "retried" : "dismissed")}.");
+        await visit.Client.Jobs.StartAsync(
+            BatchOf(visit, action) with
+            {
+                IdempotencyKey = visit.Text("key"),
+            },
+            visit.Cancellation
+        );
+        return Done(
+            $"The failed runs of {visit.Name} are being {(action == JobAction.Retry ? "retried" : "dismissed")}."
+        );
     }
 
     private static Batch BatchOf(Visit visit, JobAction action) =>
-        new(action, new ProgramQuery { Deployment = visit.Name, Status = ProgramStatus.Failed, IsShownStatus = true });
+        new(
+            action,
+            new ProgramQuery
+            {
+                Deployment = visit.Name,
+                Status = ProgramStatus.Failed,
+                IsShownStatus = true,
+            }
+        );
 }

@@ -21,7 +21,7 @@ internal static class RunView
     public static Html CauseOf(ListedRun run) =>
         run.Run.Cause switch
         {
-            { EventType: [_, ..] type, Subject: var subject } => $"{TypeOf(type)} {Invisible.Escape(subject)}",
+            { EventType: [_, ..] type, Subject: var subject } => $"{TypeOf(type)} <b>{Invisible.Escape(subject)}</b>",
             { Trigger: "Timer", Function: var function } => $"Timer <code>{function}()</code>",
             { Function: var function } => $"Call of <code>{function}()</code>",
         };
@@ -53,7 +53,8 @@ internal static class RunView
         Html steps = When(
             HasStarted(listed) && run.Status != RunStatus.Retried,
             $"""
-            <div class="steps" data-keep data-once data-path="{state}" data-part="{visit.Link("steps", ("run", listed.Number))}">
+            <div class="steps" data-keep data-once data-path="{state}"
+              data-part="{visit.Link("steps", ("run", listed.Number))}">
               <p class="muted">Loading what it did…</p></div>
             """
         );
@@ -70,7 +71,8 @@ internal static class RunView
     public static async Task<Html> RenderStepsAsync(Visit visit)
     {
         long number = visit.Number("run") ?? 0;
-        ListedRun run = await visit.Client.Runs.FindAsync(number, visit.Cancellation) ?? throw Visit.NotFound("This run is no longer kept.");
+        ListedRun run = await visit.Client.Runs.FindAsync(number, visit.Cancellation)
+            ?? throw Visit.NotFound("This run is no longer kept.");
         IReadOnlyList<RunStep> steps;
         try
         {
@@ -83,12 +85,18 @@ internal static class RunView
         if (steps.Count == 0)
             return $"""<p class="muted">The record of what it did is no longer kept.</p>""";
         // The run's own row says what it waits for.
-        Html calls = Each(steps.Where(step => step is not ({ Kind: RunStepKind.Line } or { Kind: RunStepKind.Wait, IsPending: true })), step => Step(visit, step));
+        Html calls = Each(
+            steps.Where(step =>
+                step is not ({ Kind: RunStepKind.Line } or { Kind: RunStepKind.Wait, IsPending: true })
+            ),
+            step => Step(visit, step)
+        );
         RunStep[] lines = [.. steps.Where(step => step.Kind == RunStepKind.Line)];
         bool didNothing = run.Run.Status == RunStatus.Succeeded && steps.All(step => step.Kind != RunStepKind.Effect);
-        Html source = Each(lines, line =>
-            $"""<div class="line"><span class="number" title="{line.Location}">{line.Location!.Line}</span><code>{line.Text}</code></div>"""
-        );
+        Html source = Each(lines, line => $"""
+                <div class="line"><span class="number" title="{line.Location}">{line.Location!.Line}</span>
+                  <code>{line.Text}</code></div>
+                """);
         string which = lines.Length < ProgramHistory.MaxLines ? "The lines" : $"The first {lines.Length} lines";
         return $"""
             <ul>{calls}</ul>
@@ -103,13 +111,16 @@ internal static class RunView
         listed switch
         {
             { WaitsUntil: { } until } => $"until {Period.Clock(until)}",
-            { Run.Status: RunStatus.Failed or RunStatus.Retried or RunStatus.Dismissed } => $"{visit.Wording.Of(listed.Run.Outcome)}",
+            { Run.Status: RunStatus.Failed or RunStatus.Retried or RunStatus.Dismissed } =>
+                $"{visit.Wording.Of(listed.Run.Outcome)}",
             { Run.Status: RunStatus.Cancelled or RunStatus.Skipped } => $"{ReasonOf(visit, listed.Run)}",
             _ => None,
         };
 
     private static string ReasonOf(Visit visit, ProgramRun run) =>
-        run.Outcome == DeploymentStates.WasDisabled ? "The automation was turned off." : visit.Wording.OfService(run.Outcome);
+        run.Outcome == DeploymentStates.WasDisabled
+            ? "The automation was turned off."
+            : visit.Wording.OfService(run.Outcome);
 
     private static bool HasStarted(ListedRun run) => run.Run.Cause is not { Trigger: "Event", Call: "" };
 
@@ -124,10 +135,14 @@ internal static class RunView
             { Kind: RunStepKind.Read } => "Read",
             _ => "Did",
         };
-        Html result = When(step.Result is not (null or "None") && step.Kind != RunStepKind.Wait, $""" <span class="muted">→ {step.Result}</span>""");
+        Html result = When(
+            step.Result is not (null or "None") && step.Kind != RunStepKind.Wait,
+            $""" <span class="muted">→ {step.Result}</span>"""
+        );
         Html error = When(step.Error is not null, $""" <span class="error">{visit.Wording.Of(step.Error)}</span>""");
         return $"""
-            <li data-kind="{label}"><span class="kind">{label}</span><pre class="grow">{visit.Wording.Of(step.Text)}{result}{error}</pre>
+            <li data-kind="{label}"><span class="kind">{label}</span>
+              <pre class="grow">{visit.Wording.Of(step.Text)}{result}{error}</pre>
               {(step.Time is { } time ? Period.Clock(time) : None)}</li>
             """;
     }
@@ -140,14 +155,23 @@ internal static class RunView
             $"<details><summary>Where it failed</summary><pre>{visit.Wording.Of(run.Traceback)}</pre></details>"
         );
         Html until = listed.WaitsUntil is { } end ? (Html)$"Waits until {Period.Clock(end)} ({Time(end)})" : $"Waits";
-        Html place = listed.WaitingLine is [_, ..] line ? (Html)$"<pre>{line}</pre>" : $"<div>{visit.Wording.OfService(listed.WaitsFor)}</div>";
-        Html limit = When(listed.WaitsFor?.Contains("rate limit", StringComparison.Ordinal) == true, $" for its turn at another service");
+        Html place = listed.WaitingLine is [_, ..] line
+            ? (Html)$"<pre>{line}</pre>"
+            : $"<div>{visit.Wording.OfService(listed.WaitsFor)}</div>";
+        Html limit = When(
+            listed.WaitsFor?.Contains("rate limit", StringComparison.Ordinal) == true,
+            $" for its turn at another service"
+        );
         return run.Status switch
         {
             RunStatus.Failed => Notice($"<strong>{visit.Wording.Of(run.Outcome)}</strong>{traceback}", "bad"),
             RunStatus.Waiting => Notice($"<strong>{until}{limit}</strong>{place}", "warn"),
-            RunStatus.Queued => $"""<p class="muted">It has not started, because {obstacle ?? "it waits for its turn"}.</p>""",
-            RunStatus.Succeeded => When(run.Outcome is not ("" or "None"), $"""<p class="muted">Returned <code>{run.Outcome}</code></p>"""),
+            RunStatus.Queued =>
+                $"""<p class="muted">It has not started, because {obstacle ?? "it waits for its turn"}.</p>""",
+            RunStatus.Succeeded => When(
+                run.Outcome is not ("" or "None"),
+                $"""<p class="muted">Returned <code>{run.Outcome}</code></p>"""
+            ),
             _ => $"""<p class="muted">{SummaryOf(visit, listed)}</p>""",
         };
     }
@@ -168,7 +192,11 @@ internal static class RunView
             ? "Give up on this run? It will not be completed."
             : $"Give up on the failed runs of {PlainName(run.Program)}? They will not be completed.";
         Html dismiss = Button(visit.Link("dismiss", ("name", run.Program)), "Dismiss", question, "small");
-        Html retry = AskButton(visit.Link("try-retry", ("name", run.Program), ("run", ~run.Run.Key)), "Retry…", "small primary");
+        Html retry = AskButton(
+            visit.Link("try-retry", ("name", run.Program), ("run", ~run.Run.Key)),
+            "Retry…",
+            "small primary"
+        );
         return $"{debug}{dismiss}{retry}";
     }
 }

@@ -13,31 +13,49 @@ internal static class SettingsForm
         if (current.Settings.IsEmpty)
             return None;
         if (!visit.Can(IridiumRoles.Deploy))
-            return Card("Settings", $"""<dl class="facts">{Each(current.Settings, one => Fact(LabelOf(one), TextOf(one.Value)))}</dl>""");
+            return Card("Settings", Values(current.Settings));
         (string, object?)[] target = [("name", current.Name), ("version", current.Version)];
-        Html subject = waiting is null ? (Html)$"A run that is already waiting keeps" : $"Waiting now: <strong>{waiting}</strong>. Each keeps";
+        Html subject = waiting is null
+            ? (Html)$"A run that is already waiting keeps"
+            : $"Waiting now: <strong>{waiting}</strong>. Each keeps";
         // A new version replaces the form, so that a field does not keep a value that has been rolled back.
         Html form = $"""
-            <form class="call settings" id="settings" method="post" action="{visit.Link("settings", target)}" data-target="result"
+            <form class="call settings" id="settings" method="post" action="{visit.Link("settings", target)}"
+              data-target="result"
               data-path="{current.Version}">{Fields(current.Settings)}
-              <p class="muted" id="about-waiting">New runs use the new values at once. {subject} the deadline of the wait that
+              <p class="muted" id="about-waiting">New runs use the new values at once.
+                {subject} the deadline of the wait that
                 it has begun, and whatever it reads afterward is the new value.</p>
               <button class="primary">Save</button>
-              <button formaction="{visit.Link("try-settings", target)}" data-target="sheet">Try on recent events…</button></form>
+              <button formaction="{visit.Link("try-settings", target)}"
+                data-target="sheet">Try on recent events…</button></form>
             """;
         return Card("Settings", form);
     }
 
     public static Html Fields(IEnumerable<DeploymentSetting> settings) => Each(settings, Field);
 
-    public static Html Summary(IEnumerable<DeploymentSetting> settings) =>
-        Each(settings, one => $"""<span class="chip">{LabelOf(one)}: <strong>{Excerpt.Of(TextOf(one.Value), 60)}</strong></span>""");
+    /// <summary>Renders the settings for someone who cannot change them.</summary>
+    public static Html Values(IEnumerable<DeploymentSetting> settings)
+    {
+        Html facts = Each(settings, one => Fact(LabelOf(one), TextOf(one.Value)));
+        return When(!facts.IsEmpty, $"""<dl class="facts">{facts}</dl>""");
+    }
 
-    /// <summary>Returns the values that the form has changed. The others keep following their defaults, if they do.</summary>
+    public static Html Summary(IEnumerable<DeploymentSetting> settings) =>
+        Each(settings, one =>
+            $"""<span class="chip">{LabelOf(one)}: <strong>{Excerpt.Of(TextOf(one.Value), 60)}</strong></span>"""
+        );
+
+    /// <summary>
+    /// Returns the values that the form has changed. The others keep following their defaults, if they do.
+    /// </summary>
     public static Dictionary<string, object?> Read(Visit visit, IEnumerable<DeploymentSetting> settings)
     {
         Dictionary<string, object?> changed = [];
-        foreach (DeploymentSetting setting in settings.Where(one => visit.Context.Request.Form.ContainsKey(NameOf(one))))
+        foreach (
+            DeploymentSetting setting in settings.Where(one => visit.Context.Request.Form.ContainsKey(NameOf(one)))
+        )
         {
             JsonElement value = JsonSerializer.SerializeToElement(Parse(visit, setting));
             if (!JsonElement.DeepEquals(value, setting.Value))
@@ -52,10 +70,21 @@ internal static class SettingsForm
         DeploymentHandle handle = visit.Client.GetDeploymentHandle(visit.Name);
         Dictionary<string, object?> values = Read(visit, (await AutomationsPage.FindAsync(visit)).Settings);
         if (values.Count == 0)
-            return $"<h2>Nothing has changed</h2><p>Change a setting to see what it would have done with your recent events.</p>";
-        ProgramSource source = await handle.GetSourceAsync(null, visit.Cancellation) ?? throw Visit.NotFound("It has no settings.");
-        DeploymentPlan plan = await handle.PlanAsync(source, DraftActions.OptionsOf(visit) with { Settings = values }, visit.Cancellation);
-        Html save = When(!plan.HasFailures && !plan.HasRejections, $"""<button class="primary" form="settings">Save</button>""");
+            return $"<h2>Nothing has changed</h2><p>Change a setting to see what it would have done.</p>";
+        ProgramSource source = await handle.GetSourceAsync(null, visit.Cancellation)
+            ?? throw Visit.NotFound("It has no settings.");
+        DeploymentPlan plan = await handle.PlanAsync(
+            source,
+            DraftActions.OptionsOf(visit) with
+            {
+                Settings = values,
+            },
+            visit.Cancellation
+        );
+        Html save = When(
+            !plan.HasFailures && !plan.HasRejections,
+            $"""<button class="primary" form="settings">Save</button>"""
+        );
         return Question("With these settings", PlanView.Render(visit, plan), save);
     }
 
@@ -66,42 +95,62 @@ internal static class SettingsForm
         if (values.Count == 0)
             return Done($"Nothing has changed.");
         IEnumerable<string> labels = current.Settings.Where(one => values.ContainsKey(one.Name)).Select(LabelOf);
-        string note = Excerpt.Of($"Changed: {string.Join(", ", labels)}".ReplaceLineEndings(" "), DeployOptions.MaxNoteLength / 2);
+        string note = Excerpt.Of(
+            $"Changed: {string.Join(", ", labels)}".ReplaceLineEndings(" "),
+            DeployOptions.MaxNoteLength / 2
+        );
         try
         {
-            await visit.Client.GetDeploymentHandle(current.Name).SetSettingsAsync(values, DraftActions.OptionsOf(visit) with { Note = note }, visit.Cancellation);
+            await visit
+                .Client.GetDeploymentHandle(current.Name)
+                .SetSettingsAsync(values, DraftActions.OptionsOf(visit) with { Note = note }, visit.Cancellation);
             return Done($"The settings are saved.");
         }
         catch (DeploymentRejectedException rejected) when (rejected.Plan is not null)
         {
             visit.SetStatus(StatusCodes.Status409Conflict);
-            return Problem("Nothing was saved, because the automation would fail with these values. Choose Try on recent events to see why.");
+            return Problem(
+                "Nothing was saved, because the automation would fail with these values. "
+                    + "Choose Try on recent events to see why."
+            );
         }
     }
 
     private static string NameOf(DeploymentSetting setting) => $"setting:{setting.Name}";
 
-    private static string LabelOf(DeploymentSetting setting) => setting.Description is [_, ..] text ? text : setting.Name;
+    private static string LabelOf(DeploymentSetting setting) =>
+        setting.Description is [_, ..] text ? text : setting.Name;
 
     private static string TextOf(JsonElement value) =>
         value.ValueKind switch
         {
             JsonValueKind.True => "Yes",
             JsonValueKind.False => "No",
-            JsonValueKind.Array when value.GetArrayLength() > 0 => string.Join(", ", value.EnumerateArray().Select(TextOf)),
+            JsonValueKind.Array when value.GetArrayLength() > 0 => string.Join(
+                ", ",
+                value.EnumerateArray().Select(TextOf)
+            ),
             _ => value.ValueKind == JsonValueKind.Array || $"{value}" is "" ? "None" : $"{value}",
         };
 
     private static Html Field(DeploymentSetting setting)
     {
         (string name, string label, JsonElement value) = (NameOf(setting), LabelOf(setting), setting.Value);
-        Html standard = When(!JsonElement.DeepEquals(value, setting.Default), $"<small>The default is {TextOf(setting.Default)}.</small>");
+        Html standard = When(
+            !JsonElement.DeepEquals(value, setting.Default),
+            $"<small>The default is {TextOf(setting.Default)}.</small>"
+        );
         // A browser sends nothing for an empty check box, which would look like a field that is missing.
         Html marker = $"""<input type="hidden" name="{name}" value="">""";
         if (setting is { IsList: true, Choices.IsEmpty: false })
         {
             Html boxes = Each(setting.Choices, choice =>
-                CheckBox(name, choice.GetRawText(), TextOf(choice), value.EnumerateArray().Any(item => JsonElement.DeepEquals(item, choice)))
+                CheckBox(
+                    name,
+                    choice.GetRawText(),
+                    TextOf(choice),
+                    value.EnumerateArray().Any(item => JsonElement.DeepEquals(item, choice))
+                )
             );
             return $"<fieldset><legend>{label}</legend>{marker}{boxes}{standard}</fieldset>";
         }
@@ -110,23 +159,32 @@ internal static class SettingsForm
         return $"<label>{label} {Control(setting)}{standard}</label>";
     }
 
+    private static string LinesOf(JsonElement list) => string.Join('\n', list.EnumerateArray());
+
     private static Html CheckBox(string name, string value, string label, bool isChecked) =>
-        $"""<label class="check"><input type="checkbox" name="{name}" value="{value}" {When(isChecked, $"checked")}>{label}</label>""";
+        $"""
+            <label class="check"><input type="checkbox" name="{name}" value="{value}"
+              {When(isChecked, $"checked")}>{label}</label>
+            """;
 
     private static Html Control(DeploymentSetting setting)
     {
         (string name, JsonElement value) = (NameOf(setting), setting.Value);
-        Html choices = Each(setting.Choices, choice =>
-            $"""<option value="{choice.GetRawText()}" {When(JsonElement.DeepEquals(choice, value), $"selected")}>{TextOf(choice)}</option>"""
-        );
+        Html choices = Each(setting.Choices, choice => $"""
+                <option value="{choice.GetRawText()}"
+                  {When(JsonElement.DeepEquals(choice, value), $"selected")}>{TextOf(choice)}</option>
+                """);
+        string step = setting.Type == "int" ? "1" : "any";
         // A browser drops the line break that follows the tag of a text area.
         return setting switch
         {
             { Choices.IsEmpty: false } => $"""<select name="{name}">{choices}</select>""",
-            { IsList: true } => $"<textarea name=\"{name}\" rows=\"3\">\n{string.Join('\n', value.EnumerateArray())}</textarea><small>One on each line.</small>",
-            { Type: "str" } when $"{value}".Contains('\n') => $"<textarea name=\"{name}\" rows=\"4\">\n{value}</textarea>",
+            { IsList: true } =>
+                $"<textarea name=\"{name}\" rows=\"3\">\n{LinesOf(value)}</textarea><small>One on each line.</small>",
+            { Type: "str" } when $"{value}".Contains('\n') =>
+                $"<textarea name=\"{name}\" rows=\"4\">\n{value}</textarea>",
             { Type: "str" } => $"""<input name="{name}" value="{value}" autocomplete="off">""",
-            _ => $"""<input name="{name}" value="{value}" type="number" step="{(setting.Type == "int" ? "1" : "any")}" required>""",
+            _ => $"""<input name="{name}" value="{value}" type="number" step="{step}" required>""",
         };
     }
 
@@ -137,7 +195,9 @@ internal static class SettingsForm
         return setting switch
         {
             { IsList: true, Choices.IsEmpty: false } => ChosenItems(setting, sent),
-            { Choices.IsEmpty: false } => setting.Choices.Cast<JsonElement?>().FirstOrDefault(one => one!.Value.GetRawText() == text)
+            { Choices.IsEmpty: false } => setting
+                .Choices.Cast<JsonElement?>()
+                .FirstOrDefault(one => one!.Value.GetRawText() == text)
                 ?? throw Invalid(setting, text, "one of its choices"),
             { IsList: true } => text.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
                 .Select(line => ParseItem(setting, line))
@@ -151,7 +211,10 @@ internal static class SettingsForm
     private static JsonElement[] ChosenItems(DeploymentSetting setting, string?[] sent)
     {
         JsonElement[] chosen = [.. setting.Choices.Where(choice => sent.Contains(choice.GetRawText()))];
-        JsonElement[] kept = [.. setting.Value.EnumerateArray().Where(item => chosen.Any(one => JsonElement.DeepEquals(one, item)))];
+        JsonElement[] kept =
+        [
+            .. setting.Value.EnumerateArray().Where(item => chosen.Any(one => JsonElement.DeepEquals(one, item))),
+        ];
         return [.. kept, .. chosen.Where(one => !kept.Any(item => JsonElement.DeepEquals(one, item)))];
     }
 
@@ -160,9 +223,11 @@ internal static class SettingsForm
         {
             "str" => text,
             "bool" => bool.TryParse(text, out bool truth) ? truth : throw Invalid(setting, text, "true or false"),
-            "int" => long.TryParse(text, CultureInfo.InvariantCulture, out long whole) ? whole : throw Invalid(setting, text, "a whole number"),
-            _ when !double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out double real) || !double.IsFinite(real) =>
-                throw Invalid(setting, text, "a number, such as 12.5"),
+            "int" => long.TryParse(text, CultureInfo.InvariantCulture, out long whole)
+                ? whole
+                : throw Invalid(setting, text, "a whole number"),
+            _ when !double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out double real)
+                    || !double.IsFinite(real) => throw Invalid(setting, text, "a number, such as 12.5"),
             "float" => double.Parse(text, CultureInfo.InvariantCulture),
             _ => text.Trim(),
         };

@@ -12,11 +12,18 @@ internal static class SwitchActions
         DeploymentState state = automation.State;
         bool isOn = state == Active;
         if (!Enum.GetValues<DeploymentState>().Any(other => other != state && CanSwitch(visit, state, other)))
-            return $"""<span class="switch" role="img" aria-label="{(isOn ? "On" : "Off")}" data-state="{state}"></span>""";
+            return $"""
+                <span class="switch" role="img" aria-label="{(isOn ? "On" : "Off")}"
+                  data-state="{state}"></span>
+                """;
         // Turning it on cancels and releases nothing, so there is nothing to ask.
-        string link = state == Disabled ? LinkTo(visit, automation.Name, Active) : visit.Link("try-switch", ("name", automation.Name));
+        string link =
+            state == Disabled
+                ? LinkTo(visit, automation.Name, Active)
+                : visit.Link("try-switch", ("name", automation.Name));
+        string reply = state == Disabled ? "result" : "sheet";
         return $"""
-            <form method="post" action="{link}" data-target="{(state == Disabled ? "result" : "sheet")}"><button class="switch"
+            <form method="post" action="{link}" data-target="{reply}"><button class="switch"
               role="switch" aria-checked="{isOn}" aria-label="{automation.Name}" data-state="{state}"></button></form>
             """;
     }
@@ -27,8 +34,13 @@ internal static class SwitchActions
         (string name, DeploymentState state) = (automation.Name, automation.State);
         long waiting = await visit.Client.GetDeploymentHandle(name).CountUnfinishedRunsAsync(visit.Cancellation);
         string runs = Count(waiting, "run");
-        Html count = $"<p><strong>{(waiting == 0 ? "No run is" : waiting == 1 ? "1 run is" : $"{runs} are")} waiting.</strong></p>";
-        Html turnOff = Offer(Disabled, waiting == 0 ? "Turn off" : $"Turn off and cancel {runs}", waiting == 0 && state == Active ? "primary" : "danger");
+        string subject = waiting == 0 ? "No run is" : Count(waiting, "run is", "runs are");
+        Html count = $"<p><strong>{subject} waiting.</strong></p>";
+        Html turnOff = Offer(
+            Disabled,
+            waiting == 0 ? "Turn off" : $"Turn off and cancel {runs}",
+            waiting == 0 && state == Active ? "primary" : "danger"
+        );
         Html aboutOff = When(
             !turnOff.IsEmpty,
             $"""
@@ -50,10 +62,16 @@ internal static class SwitchActions
             !pause.IsEmpty,
             $"<p><b>A pause</b> loses nothing. Waiting runs and new events are held until you resume it.</p>"
         );
-        return Question($"{(pause.IsEmpty ? "Turn off" : "Stop")} {name}?", $"{count}{aboutPause}{aboutOff}", $"{turnOff}{pause}");
+        return Question(
+            $"{(pause.IsEmpty ? "Turn off" : "Stop")} {name}?",
+            $"{count}{aboutPause}{aboutOff}",
+            $"{turnOff}{pause}"
+        );
 
         Html Offer(DeploymentState next, string text, string style) =>
-            next != state && CanSwitch(visit, state, next) ? Button(LinkTo(visit, name, next), text, style: style) : None;
+            next != state && CanSwitch(visit, state, next)
+                ? Button(LinkTo(visit, name, next), text, style: style)
+                : None;
     }
 
     public static async Task<Html> SwitchAsync(Visit visit)
@@ -80,5 +98,6 @@ internal static class SwitchActions
     private static string LinkTo(Visit visit, string name, DeploymentState state) =>
         visit.Link("switch", ("name", name), ("to", state));
 
-    private static bool CanSwitch(Visit visit, DeploymentState from, DeploymentState to) => visit.Can(IridiumAuthorization.RoleFor(from, to));
+    private static bool CanSwitch(Visit visit, DeploymentState from, DeploymentState to) =>
+        visit.Can(IridiumAuthorization.RoleFor(from, to));
 }

@@ -6,7 +6,10 @@ namespace Iridium.Dashboard.Pages;
 /// <summary>A tenant's webhooks with what has arrived, as an operator's page and as a part of Connections.</summary>
 internal static class WebhooksPage
 {
-    private static readonly (string Value, string Text)[] Senders = [.. WebhookScheme.All.Select(scheme => (scheme, NameOf(scheme)))];
+    private static readonly (string Value, string Text)[] Senders =
+    [
+        .. WebhookScheme.All.Select(scheme => (scheme, NameOf(scheme))),
+    ];
 
     public static async Task<Html> RenderAsync(Visit visit) =>
         Layout.Render(
@@ -21,13 +24,18 @@ internal static class WebhooksPage
     {
         // An address can be a credential, so the page that operators keep open has none.
         string? api = visit.IsConsole ? await FindApiAsync(visit) : null;
-        IReadOnlyList<WebhookDescription> webhooks = await visit.Client.ListWebhooksAsync(api, visit.Can(IridiumRoles.Deploy), visit.Cancellation);
+        IReadOnlyList<WebhookDescription> webhooks = await visit.Client.ListWebhooksAsync(
+            api,
+            visit.Can(IridiumRoles.Deploy),
+            visit.Cancellation
+        );
         Html rows = Each(webhooks, one => Row(visit, one));
         Html form =
             !CanChange(visit) ? None
             : api is null ? $"""<footer class="muted">Webhooks are not enabled here. Ask your administrator.</footer>"""
             : Form(visit, webhooks.FirstOrDefault(one => one.Name == visit.Text("webhook")));
-        return $"""<section class="card" id="webhooks"><div>{(rows.IsEmpty ? Empty($"You have no webhooks.") : $"<ul>{rows}</ul>")}</div>{form}</section>""";
+        Html list = rows.IsEmpty ? Empty($"You have no webhooks.") : $"<ul>{rows}</ul>";
+        return $"""<section class="card" id="webhooks"><div>{list}</div>{form}</section>""";
     }
 
     public static async Task<Html> SetAsync(Visit visit)
@@ -36,7 +44,10 @@ internal static class WebhooksPage
         var options = new WebhookOptions
         {
             Verify = verify,
-            Keys = verify == "none" ? [] : [.. new[] { visit.Optional("signing"), visit.Optional("previous") }.OfType<string>()],
+            Keys =
+                verify == "none"
+                    ? []
+                    : [.. new[] { visit.Optional("signing"), visit.Optional("previous") }.OfType<string>()],
             VerifyToken = FieldOf("meta", "token"),
             Header = FieldOf("hmac", "header"),
             Prefix = FieldOf("hmac", "prefix"),
@@ -44,7 +55,12 @@ internal static class WebhooksPage
             Algorithm = FieldOf("hmac", "algorithm"),
             TimestampPrefix = FieldOf("hmac", "timestamp"),
         };
-        WebhookDescription saved = await visit.Client.SetWebhookAsync(visit.Field("webhook").Trim(), options, api: null, visit.Cancellation);
+        WebhookDescription saved = await visit.Client.SetWebhookAsync(
+            visit.Field("webhook").Trim(),
+            options,
+            api: null,
+            visit.Cancellation
+        );
         return Done($"The webhook {saved.Name} is saved. Copy its address above, and give it to the sender.");
 
         string? FieldOf(string scheme, string name) => verify == scheme ? visit.Optional(name) : null;
@@ -56,7 +72,9 @@ internal static class WebhooksPage
         return Done($"The webhook {visit.Name} was deleted.");
     }
 
-    /// <summary>Returns the API's URL as the outside knows it, or else as this browser would; null without an API.</summary>
+    /// <summary>
+    /// Returns the API's URL as the outside knows it, or else as this browser would; null without an API.
+    /// </summary>
     private static async Task<string?> FindApiAsync(Visit visit)
     {
         ApiAddress api = visit.Client.Context.Options.Node.Api;
@@ -94,20 +112,28 @@ internal static class WebhooksPage
         );
         Html address = When(
             webhook.Url is not null,
-            $"""<div class="row address"><code class="grow">{webhook.Url}</code><button class="small" data-copy="{webhook.Url}">Copy</button></div>"""
+            $"""
+            <div class="row address"><code class="grow">{webhook.Url}</code>
+              <button class="small" data-copy="{webhook.Url}">Copy</button></div>
+            """
         );
         Html deliveries = Each(activity.Recent, one => $"""
                 <li><a class="grow clip" href="{visit.Link("activity", ("event", one.Id))}"><code>{one.Id}</code></a>
                   {Muted(one.IsDuplicate ? "(duplicate)" : null)}{Muted(Bytes(one.Bytes))}{Time(one.Time)}</li>
                 """);
-        Html rejection = When(activity.LastRejection is not null, Fact("Latest rejection", visit.Wording.OfService(activity.LastRejection)));
+        Html recent = $"""<details><summary>Latest deliveries</summary><ul class="list">{deliveries}</ul></details>""";
+        Html rejection = When(
+            activity.LastRejection is not null,
+            Fact("Latest rejection", visit.Wording.OfService(activity.LastRejection))
+        );
         return $"""
             <li class="webhook" data-path="{name}"><div class="row"><strong>{name}</strong>
-              {Badge(NameOf(webhook.Verify), webhook.Verify == "none" ? "warn" : "info")}<div class="row end grow">{buttons}</div></div>
+              {Badge(NameOf(webhook.Verify), webhook.Verify == "none" ? "warn" : "info")}
+              <div class="row end grow">{buttons}</div></div>
               {address}
               <dl class="facts">{Fact("Event", RunView.TypeOf(type))}{Fact("Accepted", activity.Accepted)}
                 {Fact("Duplicates", activity.Duplicates)}{Fact("Rejected", activity.Rejected)}{rejection}</dl>
-              {When(!deliveries.IsEmpty, $"""<details><summary class="muted">Latest deliveries</summary><ul class="list">{deliveries}</ul></details>""")}</li>
+              {When(!deliveries.IsEmpty, recent)}</li>
             """;
     }
 
@@ -117,12 +143,16 @@ internal static class WebhooksPage
         WebhookDescription? hmac = changed is { Verify: "hmac" } ? changed : null;
         Html previous = When(
             changed is not null,
-            $"""<label class="grow" data-for="{signed}">Also accept this one (optional) <input name="previous" type="password" autocomplete="new-password"></label>"""
+            $"""
+            <label class="grow" data-for="{signed}">Also accept this one (optional)
+              <input name="previous" type="password" autocomplete="new-password"></label>
+            """
         );
         Html fields = $"""
             {NameField("webhook", changed?.Name, "payments")}{Choice("Sender", "verify", Senders, changed?.Verify)}
             <label class="grow" data-for="{signed}">The sender's signing secret
-              <input name="signing" type="password" autocomplete="new-password" {When(changed is not null, $"autofocus")}></label>{previous}
+              <input name="signing" type="password" autocomplete="new-password"
+                {When(changed is not null, $"autofocus")}></label>{previous}
             {FieldFor("meta", "Verify token, which you also give to Meta", "token", null)}
             {FieldFor("hmac", "Header of the signature", "header", hmac?.Header, "X-Signature")}
             {FieldFor("hmac", "Text before the signature", "prefix", hmac?.Prefix)}

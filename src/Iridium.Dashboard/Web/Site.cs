@@ -39,7 +39,7 @@ internal sealed record DashboardRoute(
     public bool IsCostly { get; init; } = true;
 
     /// <summary>Whether it renders a part of a page, and so must not answer an error with a whole one.</summary>
-    public bool IsPart => Path is "variables" or "steps" or "event-data" or "refused";
+    public bool IsPart => Path is "variables" or "steps" or "event-data";
 }
 
 /// <summary>One mounted dashboard: the routes of the pages that its host has chosen, and its caches.</summary>

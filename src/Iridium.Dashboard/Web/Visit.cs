@@ -47,8 +47,7 @@ internal sealed record Visit(
 
     /// <summary>The program or deployment that the request is about.</summary>
     public string Name =>
-        Text("name")
-        ?? throw new BadHttpRequestException("The address lacks a name. Start from a list.");
+        Text("name") ?? throw new BadHttpRequestException("The address lacks a name. Start from a list.");
 
     /// <summary>The named program, or with <c>node</c> the unnamed script, that the request is about.</summary>
     public ProgramHandle Program =>
@@ -113,7 +112,9 @@ internal sealed record Visit(
     public string? Optional(string name) => Field(name).Trim() is [_, ..] text ? text : null;
 
     /// <param name="query">Parameters whose value is null are left out.</param>
-    /// <returns><see cref="Site.Nowhere"/> if the host has hidden the page, or if it would lead out of the console.</returns>
+    /// <returns>
+    /// <see cref="Site.Nowhere"/> if the host has hidden the page, or if it would lead out of the console.
+    /// </returns>
     public string Link(string page, params IEnumerable<(string Name, object? Value)> query)
     {
         if (page.Length == 0 && (IsConsole || (Caller.IsBound && Site.HasConsole)))
@@ -121,7 +122,17 @@ internal sealed record Visit(
         if (!Site.Has(page) || (IsConsole && Site[page].Audience == Audience.Operators))
             return Site.Nowhere;
         bool needsView = Site[page].Audience == Audience.Both && Site.HasConsole && IsConsole != Caller.IsBound;
-        return Address(page, query.Append(("view", !needsView ? null : IsConsole ? "customer" : "operator")));
+        return Address(
+            page,
+            query.Append(
+                (
+                    "view",
+                    !needsView ? null
+                    : IsConsole ? "customer"
+                    : "operator"
+                )
+            )
+        );
     }
 
     /// <summary>Returns the address of any page in this tenant.</summary>

@@ -14,6 +14,7 @@ internal sealed partial class Wording(bool isForOperator, bool isForConsole = fa
     /// <summary>The console's words for those of the service's own messages. Earlier rows go first.</summary>
     private static readonly (string Term, string Plain)[] Vocabulary =
     [
+        ("recent calls", "recent runs"),
         ("instance is waiting", "run is waiting"),
         ("instances are waiting", "runs are waiting"),
         ("an instance of its own", "variables of its own"),
@@ -39,7 +40,8 @@ internal sealed partial class Wording(bool isForOperator, bool isForConsole = fa
 
     /// <summary>Quoted text comes first, so that it is passed over. So is a name, as in <c>program.py</c>.</summary>
     private static readonly Regex Terms = new(
-        $"""(?<!\w)'[^'\n]*'|"[^"\n]*"|`[^`\n]*`|(?<![\w./-])({string.Join('|', Vocabulary.Select(row => row.Term))})(?![\w(/-]|\.\w| =)""",
+        """(?<!\w)'[^'\n]*'|"[^"\n]*"|`[^`\n]*`|"""
+            + $"""(?<![\w./-])({string.Join('|', Vocabulary.Select(row => row.Term))})(?![\w(/-]|\.\w| =)""",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant
     );
 
@@ -73,7 +75,9 @@ internal sealed partial class Wording(bool isForOperator, bool isForConsole = fa
             ProgramEndedException => OfService("The program has ended."),
             ProgramRejectedException => "This is not possible at present. Nothing was changed.",
             ProgramSuspendedException when isForConsole => "The automation is not running. Turn it on, and try again.",
-            ProgramSuspendedException or ProgramFaultedException => OfService("The program is suspended. Contact support."),
+            ProgramSuspendedException or ProgramFaultedException => OfService(
+                "The program is suspended. Contact support."
+            ),
             TenantSuspendedException => "Your account is suspended. Contact support.",
             _ => Unavailable,
         };
@@ -99,16 +103,24 @@ internal sealed partial class Wording(bool isForOperator, bool isForConsole = fa
     public string Of(string? text) =>
         isForConsole ? WithoutAdvice(LimitOfRun().Replace(text ?? "", PlainLimit)) : WithoutAdvice(text);
 
-    /// <summary>Words a text that the service has written, which quotes the customer's own words if it has any.</summary>
-    /// <remarks>What a script prints or raises must not come here: its <c>KeyError</c> may be about a "program".</remarks>
+    /// <summary>
+    /// Words a text that the service has written, which quotes the customer's own words if it has any.
+    /// </summary>
+    /// <remarks>
+    /// What a script prints or raises must not come here: its <c>KeyError</c> may be about a "program".
+    /// </remarks>
     public string OfService(string? text) => isForConsole ? Terms.Replace(Of(text), Translate) : Of(text);
 
     private static string PlainLimit(Match limit) =>
-        limit.Groups["unit"].Success ? "steps" : limit.Groups["retry"].Success ? "This run" : "";
+        limit.Groups["unit"].Success ? "steps"
+        : limit.Groups["retry"].Success ? "This run"
+        : "";
 
     private static string Translate(Match found)
     {
-        string? plain = Array.Find(Vocabulary, row => row.Term.Equals(found.Value, StringComparison.OrdinalIgnoreCase)).Plain;
+        string? plain = Array
+            .Find(Vocabulary, row => row.Term.Equals(found.Value, StringComparison.OrdinalIgnoreCase))
+            .Plain;
         if (plain is null)
             return found.Value;
         return char.IsUpper(found.Value[0]) ? char.ToUpperInvariant(plain[0]) + plain[1..] : plain;
@@ -131,8 +143,12 @@ internal sealed partial class Wording(bool isForOperator, bool isForConsole = fa
     private string OfFailure(string type, string message) =>
         type is "Fault" or "Undelivered" ? OfCluster(message) : Of(message);
 
-    /// <summary>The service's own words within a run's error: a limit's unit and setting, and an instance's name.</summary>
-    [GeneratedRegex(@"(?<=more than [\d,]+ )(?<unit>fuel)| \(the tenant's max-[a-z-]+\)|(?<retry>^'[^']+'(?= cannot be retried))")]
+    /// <summary>
+    /// The service's own words within a run's error: a limit's unit and setting, and an instance's name.
+    /// </summary>
+    [GeneratedRegex(
+        @"(?<=more than [\d,]+ )(?<unit>fuel)| \(the tenant's max-[a-z-]+\)|(?<retry>^'[^']+'(?= cannot be retried))"
+    )]
     private static partial Regex LimitOfRun();
 
     [GeneratedRegex(@"^(\w+\(\) |its top-level |it is (being|ending))| is suspended|\(Max(Programs|StoredBytes)\)")]

@@ -48,7 +48,11 @@ internal static class WebhookCommands
                         Algorithm = session.Get(algorithm),
                         TimestampPrefix = session.Get(time),
                     };
-                    var created = await session.Api.SendAsync<WebhookDescription>(HttpMethod.Put, PathOf(session), body);
+                    var created = await session.Api.SendAsync<WebhookDescription>(
+                        HttpMethod.Put,
+                        PathOf(session),
+                        body
+                    );
                     session.Print(created, webhook => webhook.Url!);
                 }
             ),

@@ -163,7 +163,9 @@ internal sealed class ProgramHistory(
             // Other runs of the instance go on while this one waits.
             bool isOwn = _cursor.Runtime.RunningCall is { } call && ProgramRun.KeyOf(call) == run;
             if (isOwn && !stop.IsMidLine)
-                lines.Add(new TakenLine(stop.Position, stop.Point.File, stop.Point.Line, Excerpt.Of(stop.Point.Text, 200)));
+                lines.Add(
+                    new TakenLine(stop.Position, stop.Point.File, stop.Point.Line, Excerpt.Of(stop.Point.Text, 200))
+                );
             return lines.Count == MaxLines;
         }
     }

@@ -65,7 +65,10 @@ internal sealed class RunLog(ProgramRuntime runtime)
 
     public void Start(Call call)
     {
-        _started[ProgramRun.KeyOf(call)] = (runtime.Output.PrintedEnd, ListsAll || call.Event is not null || !runtime.IsLive);
+        _started[ProgramRun.KeyOf(call)] = (
+            runtime.Output.PrintedEnd,
+            ListsAll || call.Event is not null || !runtime.IsLive
+        );
         Report(call, hasFailed: false);
     }
 

@@ -9,10 +9,47 @@ namespace Iridium.Node.Tests.Dashboard;
 public sealed class AutomationsBrowserTests(BillingHost host) : IClassFixture<BillingHost>
 {
     [Fact]
+    public async Task Three_clicks_lead_from_an_empty_account_to_a_running_recipe_with_a_changed_setting()
+    {
+        await using DashboardTab tab = await OpenAsync("newco");
+        await tab.ReviewAsync("automations-empty");
+        const string CountClicks =
+            "addEventListener('mousedown', () => { sessionStorage.clicks = +(sessionStorage.clicks ?? 0) + 1; }, true)";
+        await tab.Page.EvaluateExpressionAsync(CountClicks);
+        await tab.Page.EvaluateExpressionOnNewDocumentAsync(CountClicks);
+
+        await Task.WhenAll(tab.Page.WaitForNavigationAsync(), tab.Page.ClickAsync(".recipe[data-path=dunning]"));
+        await tab.Page.ClickAsync("[name='setting:DAYS']");
+        await tab.Page.Keyboard.PressAsync("Backspace");
+        await tab.Page.Keyboard.TypeAsync("3");
+        await tab.ReviewAsync("recipe");
+        await Task.WhenAll(tab.Page.WaitForNavigationAsync(), tab.Page.ClickAsync("button.primary"));
+        await tab.ShowsAsync(".automation:has([aria-checked=true])", "Days until the reminder: 3");
+
+        Assert.Equal(3, await tab.Page.EvaluateExpressionAsync<int>("+sessionStorage.clicks"));
+        IridiumClient client = host.Application.Acme.ForTenant("newco");
+        await PublishAsync(client, "invoice.created", 1);
+        await tab.FollowAsync("nav a", "Activity");
+        await tab.FollowAsync("#latest a", "invoice-1");
+        await tab.ShowsAsync(".run .notice", "in 3d");
+
+        await tab.FollowAsync("nav a", "Automations");
+        await tab.FollowAsync(".recipe", "digest");
+        await tab.Page.TypeAsync("textarea", "ada@example.com\n");
+        await tab.ReviewAsync("recipe-list");
+        await tab.FollowAsync("button", "Turn on");
+        await tab.ShowsAsync("[data-path=digest]", "Monday to Friday at 09:00");
+        await tab.ReviewAsync("automations-recipes");
+        await tab.FollowAsync("[data-path=digest] a", "Edit the code");
+        await tab.ShowsAsync(".notice", "no longer gets the recipe's updates");
+        Assert.Equal("dunning", (await client.GetDeploymentAsync("dunning"))!.Recipe);
+        tab.AssertNoProblems();
+    }
+
+    [Fact]
     public async Task A_customer_finds_out_what_happened_to_an_invoice_and_repairs_it()
     {
         IridiumClient client = await host.PrepareAsync("northwind");
-        await client.PublishAsync(new IridiumEvent("note.added", new { text = DashboardHost.Hostile }) { Subject = DashboardHost.Hostile });
         await using DashboardTab tab = await OpenAsync("northwind");
         await tab.ShowsAsync(".failures", "KeyError: 'AT'");
         await tab.ReviewAsync("automations");
@@ -42,7 +79,10 @@ public sealed class AutomationsBrowserTests(BillingHost host) : IClassFixture<Bi
         await tab.ReviewAsync("activity-debugger");
         await tab.FollowAsync("a", "Edit the code");
         await tab.ShowsAsync("#problems", "No errors");
-        await tab.Page.EvaluateFunctionAsync("text => monaco.editor.getEditors()[0].setValue(text)", Receipts.Replace("\"DE\": 19", "\"AT\": 20, \"DE\": 19"));
+        await tab.Page.EvaluateFunctionAsync(
+            "text => monaco.editor.getEditors()[0].setValue(text)",
+            Receipts.Replace("\"DE\": 19", "\"AT\": 20, \"DE\": 19")
+        );
         await tab.ClickAsync("#show-plan");
         await tab.ShowsAsync("#plan", "Version 2 can be deployed");
         await tab.ReviewAsync("automation-plan");
@@ -55,6 +95,14 @@ public sealed class AutomationsBrowserTests(BillingHost host) : IClassFixture<Bi
         await tab.FollowAsync(".list a", "invoice-7");
         await tab.ShowsAsync(".steps", "invoice-7 at 20 % VAT");
         await tab.CaptureAsync("activity-repaired");
+        await client.PublishAsync(
+            new IridiumEvent("note.added", new { text = DashboardHost.Hostile }) { Subject = DashboardHost.Hostile }
+        );
+        await tab.FollowAsync("nav a", "Activity");
+        await tab.FollowAsync("#latest a", DashboardHost.Hostile);
+        await tab.ClickAsync(".data summary");
+        await tab.ShowsAsync(".data pre", "onerror");
+        await tab.ReviewAsync("activity-hostile");
 
         Assert.Single(host.Mails, "northwind7@example.com: Thank you");
         tab.AssertNoProblems();
@@ -87,7 +135,10 @@ public sealed class AutomationsBrowserTests(BillingHost host) : IClassFixture<Bi
         await PressAsync(tab, "#sheet button", "Save");
         await tab.ShowsAsync("#versions", "Changed: Smallest amount to chase");
 
-        Assert.Equal(["7", "1", "friendly"], (await client.GetDeploymentAsync("reminders"))!.Settings.Select(one => $"{one.Value}"));
+        Assert.Equal(
+            ["7", "1", "friendly"],
+            (await client.GetDeploymentAsync("reminders"))!.Settings.Select(one => $"{one.Value}")
+        );
         await PressAsync(tab, "button", "Roll back…");
         await tab.ShowsAsync("#sheet", "as version 3");
         await tab.CaptureAsync("automation-rollback");
@@ -138,7 +189,9 @@ public sealed class AutomationsBrowserTests(BillingHost host) : IClassFixture<Bi
         await tab.ShowsAsync("#reference [open]", "event.data.amount: Decimal");
         await tab.ShowsAsync("#functions", "Sends a mail in your company's name.");
 
-        await tab.Page.EvaluateExpressionAsync("(editor => { editor.setPosition({ lineNumber: 10, column: 99 }); editor.focus(); })(monaco.editor.getEditors()[0])");
+        await tab.Page.EvaluateExpressionAsync(
+            "(editor => { editor.setPosition({ lineNumber: 10, column: 99 }); editor.focus(); })(monaco.editor.getEditors()[0])"
+        );
         await tab.Page.Keyboard.TypeAsync("\nsend_m");
         await tab.ShowsAsync(".suggest-widget.visible .focused", "send_mail");
         await tab.Page.Keyboard.PressAsync("Tab");
@@ -164,7 +217,8 @@ public sealed class AutomationsBrowserTests(BillingHost host) : IClassFixture<Bi
     /// <summary>Presses Tab until an element has the focus, and then another key.</summary>
     private static async Task PressAsync(DashboardTab tab, string selector, string text = "", string key = "Enter")
     {
-        const string HasFocus = "(selector, text) => document.activeElement.matches(selector) && document.activeElement.textContent.includes(text)";
+        const string HasFocus =
+            "(selector, text) => document.activeElement.matches(selector) && document.activeElement.textContent.includes(text)";
         await tab.ShowsAsync(selector, text);
         for (int presses = 0; !await tab.Page.EvaluateFunctionAsync<bool>(HasFocus, selector, text); presses++)
         {

@@ -22,13 +22,18 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
         using HttpClient staff = await host.LogInAsync("*");
 
         string console = await staff.GetStringAsync("automations?tenant=tabs");
-        string editor = await staff.GetStringAsync(AddressesIn(console, "href").First(link => link.StartsWith("editor", StringComparison.Ordinal)));
+        string editor = await staff.GetStringAsync(
+            AddressesIn(console, "href").First(link => link.StartsWith("editor", StringComparison.Ordinal))
+        );
 
         Assert.Equal(" Automations Activity Connections ", TabsOf(await customer.GetStringAsync("./")));
         Assert.StartsWith(" Overview Runs Events", TabsOf(await staff.GetStringAsync("./?tenant=tabs")));
         Assert.Contains("automations?tenant=tabs", AddressesIn(await staff.GetStringAsync("./?tenant=tabs"), "href"));
         Assert.Equal(" Automations Activity Connections ", TabsOf(editor));
-        Assert.Matches("receipts .* On invoice.paid Last run Failed .* 1 run failed .* reminders .* Waiting 2 runs", TextOf(console));
+        Assert.Matches(
+            "receipts .* On invoice.paid Last run Failed .* 1 run failed .* reminders .* Waiting 2 runs",
+            TextOf(console)
+        );
 
         static string TabsOf(string page) => TextOf(Regex.Match(page, "(?s)<nav.*</nav>").Value);
     }
@@ -100,17 +105,53 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
         await UntilAsync(client, RunStatus.Succeeded, 3);
 
         Assert.Equal(
-            ["Line     await paid.wait()", "Wait await paid.wait()", "Line     send_mail(\"a\", \"watched\")", "Effect billing.send_mail('a', 'watched')"],
+            [
+                "Line     await paid.wait()",
+                "Wait await paid.wait()",
+                "Line     send_mail(\"a\", \"watched\")",
+                "Effect billing.send_mail('a', 'watched')",
+            ],
             await StepsOfAsync("watch")
         );
-        Assert.Equal(["Line     send_mail(\"c\", \"closed\")", "Effect billing.send_mail('c', 'closed')"], await StepsOfAsync("close"));
-        Assert.Matches(@"invoice.paid .* Timer close\(\)", TextOf(await http.GetStringAsync("activity?subject=invoice-1")));
+        Assert.Equal(
+            ["Line     send_mail(\"c\", \"closed\")", "Effect billing.send_mail('c', 'closed')"],
+            await StepsOfAsync("close")
+        );
+        Assert.Matches(
+            @"invoice.paid .* Timer close\(\)",
+            TextOf(await http.GetStringAsync("activity?subject=invoice-1"))
+        );
 
         async Task<IEnumerable<string>> StepsOfAsync(string function)
         {
-            RunDescription run = await client.ListRunsAsync(new() { Program = "watch/invoice-1" }).SingleAsync(one => one.Function == function);
+            RunDescription run = await client
+                .ListRunsAsync(new() { Program = "watch/invoice-1" })
+                .SingleAsync(one => one.Function == function);
             return (await client.ListRunStepsAsync(run.Number)).Select(step => $"{step.Kind} {step.Text}");
         }
+    }
+
+    [Fact]
+    public async Task Reading_the_clock_or_drawing_a_number_is_no_effect_and_publishing_is_one()
+    {
+        const string Source = """
+            import datetime, random, time, uuid
+            from iridium import info, on, publish
+            @on("invoice.paid")
+            def draw(event):
+                values = datetime.datetime.now(), random.random(), uuid.uuid4(), time.time(), info().key
+                publish("ticket.drawn", 1)
+            """;
+        IridiumClient client = host.Application.Acme.ForTenant("pure");
+        await client.DeployAsync("draw", new ProgramSource(Source, "draw.py"));
+        await PublishAsync(client, "invoice.paid", 1);
+        await UntilAsync(client, RunStatus.Succeeded, 1);
+
+        IReadOnlyList<RunStep> steps = await client.ListRunStepsAsync(
+            (await client.ListRunsAsync().SingleAsync()).Number
+        );
+
+        Assert.Contains("ticket.drawn", Assert.Single(steps, step => step.Kind == RunStepKind.Effect).Text);
     }
 
     [Fact]
@@ -122,19 +163,32 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
         JsonElement waiting = (await GetAsync("runs?subject=invoice-7&status=waiting")).GetProperty("items")[0];
         JsonElement steps = await GetAsync($"runs/{waiting.GetProperty("number")}/steps");
         JsonElement newest = await GetAsync("events?type=invoice.paid&newestFirst=true&limit=1");
-        JsonElement older = await GetAsync($"events?type=invoice.paid&newestFirst=true&limit=1&after={newest.GetProperty("next")}");
+        JsonElement older = await GetAsync(
+            $"events?type=invoice.paid&newestFirst=true&limit=1&after={newest.GetProperty("next")}"
+        );
         JsonElement declared = (await GetAsync("event-types")).GetProperty("items")[0];
 
-        TimeSpan wait = waiting.GetProperty("waitsUntil").GetDateTimeOffset() - waiting.GetProperty("startedAt").GetDateTimeOffset();
+        TimeSpan wait =
+            waiting.GetProperty("waitsUntil").GetDateTimeOffset()
+            - waiting.GetProperty("startedAt").GetDateTimeOffset();
         Assert.Equal(7, Math.Round(wait.TotalDays));
         Assert.StartsWith("await asyncio.sleep", waiting.GetProperty("waitingLine").GetString());
-        Assert.Contains("billing.send_mail('api7@example.com', 'Your invoice')", steps.EnumerateArray().Select(step => $"{step.GetProperty("text")}"));
-        Assert.Equal(["invoice-7", "invoice-9"], new[] { newest, older }.Select(page => $"{page.GetProperty("items")[0].GetProperty("subject")}"));
+        Assert.Contains(
+            "billing.send_mail('api7@example.com', 'Your invoice')",
+            steps.EnumerateArray().Select(step => $"{step.GetProperty("text")}")
+        );
+        Assert.Equal(
+            ["invoice-7", "invoice-9"],
+            new[] { newest, older }.Select(page => $"{page.GetProperty("items")[0].GetProperty("subject")}")
+        );
         Assert.Contains("event.data.amount", declared.GetProperty("firstScript").GetString());
         Assert.Equal("api.example.com", $"{(await GetAsync("grants")).GetProperty("httpHosts")[0]}");
         Assert.Equal(HttpStatusCode.NotFound, (await http.GetAsync("../api/runs/0/steps")).StatusCode);
         using HttpClient rival = await host.LogInAsync("rival", "read");
-        Assert.Equal(HttpStatusCode.NotFound, (await rival.GetAsync($"../api/runs/{waiting.GetProperty("number")}/steps")).StatusCode);
+        Assert.Equal(
+            HttpStatusCode.NotFound,
+            (await rival.GetAsync($"../api/runs/{waiting.GetProperty("number")}/steps")).StatusCode
+        );
 
         Task<JsonElement> GetAsync(string path) => http.GetFromJsonAsync<JsonElement>($"../api/{path}");
     }
@@ -146,7 +200,10 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
 
         foreach (EventDeclaration declared in client.ListEventTypes())
         {
-            Deployment deployed = await client.DeployAsync(declared.Type.Replace('.', '-'), new ProgramSource(declared.FirstScript, "first.py"));
+            Deployment deployed = await client.DeployAsync(
+                declared.Type.Replace('.', '-'),
+                new ProgramSource(declared.FirstScript, "first.py")
+            );
             Assert.Empty(deployed.Warnings);
             await PublishAsync(client, declared.Type, 1);
         }
@@ -178,50 +235,69 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
         string endless = Careless.Replace("import socket", "");
         await client.DeployAsync("careless", new ProgramSource(endless, "careless.py"), new() { SkipPlan = true });
         await client.DeployAsync("receipts", new ProgramSource(Receipts + "\n# Again", "receipts.py"));
+        await client.InstallRecipeAsync("dunning");
         await client.SetWebhookAsync("bank", new WebhookOptions { Verify = "stripe", Keys = ["whsec_1"] });
         await PublishAsync(client, "invoice.voided", 9);
         await UntilAsync(client, RunStatus.Failed, 2);
         HashSet<string> seen = [];
         List<string> found = [];
-        Queue<(string Address, string? Source)> pending = new(
-            [
-                ("./", null),
-                ("automation?name=missing", null),
-                ("editor?name=missing&version=3", null),
-                ("check?name=careless", Careless),
-                ("check?name=careless", Careless.Replace("\"invoice.voided\"", "\"invoice.voided\", serial=True")),
-                ("plan?name=reminders&version=1", Reminders.Replace("Your invoice", "Your bill")),
-                ("plan?name=reminders&version=1", Reminders.Replace("< MINIMUM", "< 1 / 0")),
-                ("plan?name=reminders&version=1", "1 / 0"),
-                ("plan?name=fresh&version=0", Receipts),
-                ("plan?name=receipts&version=0", Receipts),
-                ("deploy?name=reminders&version=7", Receipts),
-                ("try?name=careless", endless),
-                ("try-retry?name=reminders/invoice-8", ""),
-                ("try-retry?name=reminders/invoice-0", ""),
-                ("set-webhook", ""),
-                ("set-secret", ""),
-            ]
-        );
+        Queue<(string Address, string? Source)> pending = new([
+            ("./", null),
+            ("automation?name=missing", null),
+            ("editor?name=missing&version=3", null),
+            ("check?name=careless", Careless),
+            ("check?name=careless", Careless.Replace("\"invoice.voided\"", "\"invoice.voided\", serial=True")),
+            ("plan?name=reminders&version=1", Reminders.Replace("Your invoice", "Your bill")),
+            ("plan?name=reminders&version=1", Reminders.Replace("< MINIMUM", "< 1 / 0")),
+            ("plan?name=reminders&version=1", "1 / 0"),
+            ("plan?name=fresh&version=0", Receipts),
+            ("plan?name=receipts&version=0", Receipts),
+            ("deploy?name=reminders&version=7", Receipts),
+            ("try?name=careless", endless),
+            ("try-retry?name=reminders/invoice-8", ""),
+            ("try-retry?name=reminders/invoice-0", ""),
+            ("set-webhook", ""),
+            ("set-secret", ""),
+        ]);
 
         while (pending.TryDequeue(out (string Address, string? Source) next))
         {
             using HttpResponseMessage response = await (
-                next.Source is null ? http.GetAsync(next.Address) : http.PostAsync(next.Address, Form(("source", next.Source), ("since", "24h")))
+                next.Source is null
+                    ? http.GetAsync(next.Address)
+                    : http.PostAsync(next.Address, Form(("source", next.Source), ("since", "24h")))
             );
             string html = await response.Content.ReadAsStringAsync();
             string labels = string.Join(" | ", AddressesIn(html, "title|aria-label|placeholder|data-confirm"));
-            found.AddRange(Regex.Matches(TextOf(html) + labels, Jargon).Select(match => $"{next.Address}: {match.Value}"));
+            found.AddRange(
+                Regex.Matches(TextOf(html) + labels, Jargon).Select(match => $"{next.Address}: {match.Value}")
+            );
             // The debugger's own links lead to the same page at countless positions.
-            IEnumerable<string> links = AddressesIn(html, "href|data-part|data-source").Where(link => !Regex.IsMatch(link, "^(assets|#|/)|[?&]at="));
+            IEnumerable<string> links = AddressesIn(html, "href|data-part|data-source")
+                .Where(link => !Regex.IsMatch(link, "^(assets|#|/)|[?&]at="));
             foreach (string link in links.Where(seen.Add))
                 pending.Enqueue((link, null));
-            foreach (string question in AddressesIn(html, "action|formaction").Where(link => Regex.IsMatch(link, "^(try-|rollback-plan)") && seen.Add(link)))
+            foreach (
+                string question in AddressesIn(html, "action|formaction")
+                    .Where(link => Regex.IsMatch(link, "^(try-|rollback-plan)") && seen.Add(link))
+            )
                 pending.Enqueue((question, ""));
         }
 
         Assert.True(found.Count == 0, string.Join('\n', found.Distinct()));
-        string[] expected = ["connections", "debug", "editor", "steps", "try-redeliver", "try-repair", "try-retry", "try-switch", "rollback-plan"];
+        string[] expected =
+        [
+            "connections",
+            "debug",
+            "editor",
+            "recipe",
+            "steps",
+            "try-redeliver",
+            "try-repair",
+            "try-retry",
+            "try-switch",
+            "rollback-plan",
+        ];
         Assert.Empty(expected.Except(seen.Select(link => link.Split('?')[0])));
     }
 
@@ -247,10 +323,26 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
         for (int turn = 0; turn < turns; turn++)
             await tenant.ToolRequests.WaitAsync();
         // These take all of the tenant's places for costly requests, and keep them.
-        Task<string>[] replays = [.. Enumerable.Range(0, RequestAccount.MaxCostly).Select(_ => http.GetStringAsync(steps))];
-        await Poll.UntilAsync(() => Task.FromResult(tenant.Requests.Costly.GetStatistics()!.CurrentAvailablePermits == 0));
+        Task<string>[] replays =
+        [
+            .. Enumerable.Range(0, RequestAccount.MaxCostly).Select(_ => http.GetStringAsync(steps)),
+        ];
+        await Poll.UntilAsync(() =>
+            Task.FromResult(tenant.Requests.Costly.GetStatistics()!.CurrentAvailablePermits == 0)
+        );
 
-        foreach (string page in (string[])["automations", "automation?name=reminders", "activity", "activity?subject=invoice-7", "activity?status=Waiting", "connections"])
+        foreach (
+            string page in (string[])
+                [
+                    "automations",
+                    "automation?name=reminders",
+                    "recipe?name=digest",
+                    "activity",
+                    "activity?subject=invoice-7",
+                    "activity?status=Waiting",
+                    "connections",
+                ]
+        )
             await http.GetStringAsync(page);
 
         Assert.DoesNotContain(replays, replay => replay.IsCompleted);
@@ -295,10 +387,24 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
         using HttpClient reader = await host.LogInAsync("reader", "read");
         using HttpClient owner = await host.LogInAsync("reader");
 
-        foreach (string page in (string[])["automations", "automation?name=reminders", "activity?subject=invoice-7", "activity?subject=invoice-6", "activity?automation=receipts&status=Failed", "connections"])
+        foreach (
+            string page in (string[])
+                [
+                    "automations",
+                    "automation?name=reminders",
+                    "recipe?name=digest",
+                    "activity?subject=invoice-7",
+                    "activity?subject=invoice-6",
+                    "activity?automation=receipts&status=Failed",
+                    "connections",
+                ]
+        )
         {
             Assert.Contains("method=\"post\"", await owner.GetStringAsync(page));
-            Assert.DoesNotMatch("method=\"post\"|New automation|Start a script|/hooks/", await reader.GetStringAsync(page));
+            Assert.DoesNotMatch(
+                "method=\"post\"|New automation|Start a script|/hooks/",
+                await reader.GetStringAsync(page)
+            );
         }
         Assert.Contains(open.Url!, await owner.GetStringAsync("connections"));
     }
@@ -335,16 +441,27 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
             ("setting:WAYS", "\"sms\""),
         ];
 
-        using HttpResponseMessage wrong = await http.PostAsync("settings?name=all&version=1", Form([.. fields, ("setting:COUNT", "1.5")]));
-        (await http.PostAsync("settings?name=all&version=1", Form([.. fields, ("setting:COUNT", "1")]))).EnsureSuccessStatusCode();
+        using HttpResponseMessage wrong = await http.PostAsync(
+            "settings?name=all&version=1",
+            Form([.. fields, ("setting:COUNT", "1.5")])
+        );
+        (
+            await http.PostAsync("settings?name=all&version=1", Form([.. fields, ("setting:COUNT", "1")]))
+        ).EnsureSuccessStatusCode();
 
         Assert.Contains("\"How many\" needs a whole number", TextOf(await wrong.Content.ReadAsStringAsync()));
         Assert.Equal(
             """['\'">', 1, 0.25, Decimal('2.10'), False, 2, [3, 14], ['sms', 'mail']]""",
             await client.GetProgram("all").CallAsync<string>("read", [])
         );
-        Assert.Contains("keeps the deadline of the wait that it has begun", TextOf(await http.GetStringAsync("automation?name=all")));
-        Assert.Equal(HttpStatusCode.Conflict, (await http.PostAsync("settings?name=all&version=1", Form(("setting:COUNT", "2")))).StatusCode);
+        Assert.Contains(
+            "keeps the deadline of the wait that it has begun",
+            TextOf(await http.GetStringAsync("automation?name=all"))
+        );
+        Assert.Equal(
+            HttpStatusCode.Conflict,
+            (await http.PostAsync("settings?name=all&version=1", Form(("setting:COUNT", "2")))).StatusCode
+        );
     }
 
     private static FormUrlEncodedContent Form(params (string Name, string Value)[] fields) =>

@@ -7,7 +7,9 @@ using Iridium.Palladium;
 
 namespace Iridium.Node.Tests.Dashboard;
 
-/// <summary>An invoicing product whose customers use the console. Each test has its own tenant. It is a fixture.</summary>
+/// <summary>
+/// An invoicing product whose customers use the console. Each test has its own tenant. It is a fixture.
+/// </summary>
 public sealed class BillingHost : IAsyncLifetime
 {
     public const string Reminders = """"
@@ -34,6 +36,24 @@ public sealed class BillingHost : IAsyncLifetime
             await asyncio.sleep(DAYS * 24 * 3600)
             if not is_paid(event.subject):
                 send_mail(event.data.email, f"A {TONE} reminder")
+        """";
+
+    public const string Digest = """"
+        """Send a morning digest.
+
+        Mails your team on each working day.
+        """
+        from billing import send_mail
+        from iridium import on, setting
+
+        TO: list[str] = setting(["books@example.com"], "Who gets it")
+        IS_BRIEF: bool = setting(True, "Keep it brief")
+
+
+        @on(cron="0 9 * * 1-5", tz="Europe/Berlin")
+        def digest(event):
+            for address in TO:
+                send_mail(address, "Today" if IS_BRIEF else "Today's invoices")
         """";
 
     /// <summary>It fails for a country that it does not know, after its mail.</summary>
@@ -78,11 +98,24 @@ public sealed class BillingHost : IAsyncLifetime
 
     /// <summary>Returns the addresses in one kind of attribute, such as <c>action</c>.</summary>
     public static string[] AddressesIn(string html, string attribute) =>
-        [.. Regex.Matches(html, $" (?:{attribute})=\"([^\"]*)").Select(found => WebUtility.HtmlDecode(found.Groups[1].Value))];
+        [
+            .. Regex
+                .Matches(html, $" (?:{attribute})=\"([^\"]*)")
+                .Select(found => WebUtility.HtmlDecode(found.Groups[1].Value)),
+        ];
 
-    internal static Task<EventReceipt> PublishAsync(IridiumClient client, string type, int number, decimal amount = 120, string country = "DE") =>
+    internal static Task<EventReceipt> PublishAsync(
+        IridiumClient client,
+        string type,
+        int number,
+        decimal amount = 120,
+        string country = "DE"
+    ) =>
         client.PublishAsync(
-            new IridiumEvent(type, new Invoice($"{client.Tenant}{number}@example.com", amount, country)) { Subject = $"invoice-{number}" }
+            new IridiumEvent(type, new Invoice($"{client.Tenant}{number}@example.com", amount, country))
+            {
+                Subject = $"invoice-{number}",
+            }
         );
 
     internal static Task UntilAsync(IridiumClient client, RunStatus status, int count) =>
@@ -106,7 +139,9 @@ public sealed class BillingHost : IAsyncLifetime
         await PublishAsync(client, "invoice.paid", 7, country: "AT");
         await UntilAsync(client, RunStatus.Succeeded, 2);
         await UntilAsync(client, RunStatus.Failed, 1);
-        await Poll.UntilAsync(async () => await client.ListRunsAsync().CountAsync(run => run.WaitsUntil is not null) == 2);
+        await Poll.UntilAsync(async () =>
+            await client.ListRunsAsync().CountAsync(run => run.WaitsUntil is not null) == 2
+        );
         return client;
     }
 
@@ -130,7 +165,10 @@ public sealed class BillingHost : IAsyncLifetime
             .AddEvent<Invoice>("invoice.created")
             .AddEvent<Invoice>("invoice.paid")
             .AddEvent<Invoice>("invoice.voided")
+            .AddRecipe("dunning", version: 1, Reminders)
+            .AddRecipe("digest", version: 1, Digest)
             .AddHostFunctions(host =>
-                host.Add("billing.send_mail", SendMail).Add("billing.is_paid", IsPaid, new HostFunctionOptions { IsReadOnly = true })
+                host.Add("billing.send_mail", SendMail)
+                    .Add("billing.is_paid", IsPaid, new HostFunctionOptions { IsReadOnly = true })
             );
 }

@@ -43,7 +43,6 @@ public sealed class ConsoleTests(DashboardHost host) : IClassFixture<DashboardHo
         using var staff = new HttpClient { BaseAddress = host.Address };
         await staff.GetAsync("login?role=read&tenant=*");
         string overview = BillingHost.TextOf(await staff.GetStringAsync("product/?tenant=plain"));
-        Assert.Contains("Event ticket.created: 365 times", await TextAsync("product/refused"));
         Assert.Contains("Event ticket.created: 365 times", overview);
         Assert.Contains("It was too large", overview);
         Assert.Contains("Call of rules.missing(): 1 time", overview);

@@ -79,9 +79,7 @@ public sealed class FleetPageTests(DashboardHost host) : IAsyncLifetime
         customer.DefaultRequestHeaders.Add("Iridium-Dashboard", "1");
         customer.DefaultRequestHeaders.Authorization = new("Bearer", bound.Secret);
 
-        foreach (
-            string page in (string[])["failures?", $"failure?id={group.Id}&", "programs?", "program?name=app&"]
-        )
+        foreach (string page in (string[])["failures?", $"failure?id={group.Id}&", "programs?", "program?name=app&"])
         {
             Assert.Contains("iridium tenants limits", await _http.GetStringAsync($"{page}tenant=customer"));
             string shown = await customer.GetStringAsync(page);

@@ -258,6 +258,7 @@ internal sealed class RunTable(SqlDatabase database)
         SqlText number = SqlText.If(isInOrder, $"r.number", $"+r.number");
         SqlText deployment = SqlText.If(isByStatus, Db.Unindexed("r.deployment"), $"r.deployment");
         SqlText ofEvents = $"AND r.event IN (SELECT e.number {EventQueries.Logged(tenant, query.Events ?? new())})";
+        SqlText ofProgram = SqlText.If(query.Program is not null, $"AND r.program = {query.Program}");
         SqlText ofInstance = $"""
             AND +r.event IS NULL AND r.instance IS NOT NULL AND r.instance = (SELECT instance FROM iridium_program
                 WHERE tenant = {TenantTable.IdOf(tenant)} AND name = {query.Program})
@@ -269,7 +270,7 @@ internal sealed class RunTable(SqlDatabase database)
             WHERE r.tenant = {TenantTable.IdOf(tenant)} AND {number} <= {query.From ?? long.MaxValue}
                 AND {ImportTable.IsPublished("r")} AND (r.event IS NOT NULL
                     OR (SELECT {CatalogTable.IsVisible} FROM iridium_program p WHERE p.instance = r.instance))
-                {SqlText.If(query.OmitsEvents, ofInstance, SqlText.If(query.Program is not null, $"AND r.program = {query.Program}"))}
+                {SqlText.If(query.OmitsEvents, ofInstance, ofProgram)}
                 {SqlText.If(query.Deployment is not null, $"AND {deployment} = {query.Deployment}")}
                 {SqlText.If(query.Status is not null, $"AND r.status = {query.Status}")}
                 {SqlText.If(query.Events is not null, ofEvents)}
@@ -299,10 +300,11 @@ internal sealed class RunTable(SqlDatabase database)
 
         SqlText Latest(RunStatus status) =>
             $"""
-            SELECT * FROM (SELECT deployment, status, event, instance FROM iridium_run r {Db.Index("iridium_run_status")}
-                WHERE tenant = {TenantTable.IdOf(tenant)} AND status = {status} AND status <> 'succeeded'
-                    AND {ImportTable.IsPublished("r")} ORDER BY number DESC LIMIT {MaxCounted:literal}) latest
-            """;
+                SELECT * FROM (SELECT deployment, status, event, instance
+                  FROM iridium_run r {Db.Index("iridium_run_status")}
+                    WHERE tenant = {TenantTable.IdOf(tenant)} AND status = {status} AND status <> 'succeeded'
+                        AND {ImportTable.IsPublished("r")} ORDER BY number DESC LIMIT {MaxCounted:literal}) latest
+                """;
     }
 
     public Task<long> CountUnfinishedAsync(string tenant, string deployment) =>

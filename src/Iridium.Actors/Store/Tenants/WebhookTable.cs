@@ -117,7 +117,5 @@ internal sealed class WebhookTable(SqlDatabase database)
     }
 
     private static WebhookActivity ActivityOf(SqlRow row) =>
-        row.TextOrNull("activity") is { } json
-            ? JsonSerializer.Deserialize<WebhookActivity>(json)!
-            : new();
+        row.TextOrNull("activity") is { } json ? JsonSerializer.Deserialize<WebhookActivity>(json)! : new();
 }

@@ -23,7 +23,7 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
             + "describeDeployment getDeploymentOpenApi getStubs getOpenApi listJobs describeJob setJobRate cancelJob "
             + "writeFile writeFileSingleton deleteFile deleteFileSingleton listSecrets setSecret deleteSecret "
             + "listWebhooks describeWebhook setWebhook deleteWebhook checkHostContract getDeploymentState "
-            + "setDeploymentState getSettings setSettings deploySettings planSettings"
+            + "setDeploymentState getSettings setSettings deploySettings planSettings getGrants listEventTypes"
     )]
     [InlineData(
         IridiumRoles.Approve,
