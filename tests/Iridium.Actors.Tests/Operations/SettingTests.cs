@@ -247,6 +247,41 @@ public sealed class SettingTests : EventTest
     }
 
     [Fact]
+    public async Task The_debugger_replays_a_run_with_its_own_value_and_a_retry_has_the_new_one()
+    {
+        const string Source = "PARTS = setting(2)\n@on('split')\ndef split(event): print(12 // (PARTS - event.data))";
+        await DeployWithAsync(Source, ("PARTS", 3));
+        await PublishAsync("split", 1);
+        await PublishAsync("split", 3);
+        await RunsAsync(RunStatus.Succeeded, 1);
+        await RunsAsync(RunStatus.Failed, 1);
+        ProgramHandle ended = await FindAsync(RunStatus.Succeeded);
+        ProgramHandle failed = await FindAsync(RunStatus.Failed);
+
+        await SetAsync(("PARTS", 7));
+        await failed.RetryAsync();
+
+        await RunsAsync(RunStatus.Succeeded, 2);
+        Assert.Equal("6\n", await ReplayAsync(ended));
+        Assert.Equal("3\n", await ReplayAsync(failed));
+
+        async Task<ProgramHandle> FindAsync(RunStatus status) =>
+            Client.GetProgram(
+                ProgramId.Parse(
+                    Client.Tenant,
+                    (await Client.ListRunsAsync(new() { Status = status }).SingleAsync()).Program
+                )
+            );
+
+        static async Task<string> ReplayAsync(ProgramHandle program)
+        {
+            IProgramHistory history = await program.OpenHistoryAsync();
+            history.GoTo(history.End);
+            return history.Output;
+        }
+    }
+
+    [Fact]
     public async Task A_change_during_a_canary_does_not_promote_it()
     {
         await DeployWithAsync(Days);
