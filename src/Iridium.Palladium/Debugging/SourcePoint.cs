@@ -18,6 +18,9 @@ internal readonly record struct SourcePoint(
     /// <summary>Whether the frame runs a module's top-level code, whose variables are the globals.</summary>
     public bool IsTopLevel { get; private init; }
 
+    /// <summary>Whether it is at the <c>return None</c> that the compiler adds to a function's last line.</summary>
+    public bool IsImplicitReturn { get; private init; }
+
     public bool HasCoroutineEnded => Coroutine is GeneratorObject { IsCompleted: true };
 
     /// <summary>Returns the place of the next instruction; null in library code.</summary>
@@ -60,6 +63,8 @@ internal readonly record struct SourcePoint(
         return new SourcePoint(module, body.Code.QualifiedName, position.Line, depth, isStart, coroutine)
         {
             IsTopLevel = (body.Code.Kind & FunctionKind.Module) != 0,
+            IsImplicitReturn =
+                instruction == body.Length - 2 && !isStart && body.PositionOf(instruction - 1) == position,
         };
     }
 

@@ -60,7 +60,8 @@ internal sealed class LineTracker
             && last.Depth == point.Depth
             && last.Function == point.Function
             && (previous.Generation != _cursor.Generation || last.Coroutine == point.Coroutine);
-        if (isSameFrame && Last!.Value.Point.Line == point.Line)
+        // A false `if` at the end of a function jumps to its return, and has not taken the last line of its block.
+        if (isSameFrame && (Last!.Value.Point.Line == point.Line || point.IsImplicitReturn))
             return false;
         bool isMidLine = !isSameFrame && !point.IsFunctionStart;
         Last = new LineStop(_cursor.Position, point, _cursor.Generation, isNewCall, isMidLine);
