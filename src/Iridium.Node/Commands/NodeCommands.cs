@@ -55,7 +55,7 @@ internal sealed class NodeCommands(SettingOptions settings)
             Description = $"The number of nodes, from 1 to {MaxDevNodes}",
             DefaultValueFactory = _ => "3",
         };
-        var demo = new FlagOption("--demo", "Run a small shop under light load, with a bug to find in the dashboard");
+        var demo = new FlagOption("--demo", "Run a shop whose automations you can change and repair in the dashboard");
         return new LocalCommand(
             "dev",
             "Start a cluster of several nodes on this machine, and open the first one's shell",

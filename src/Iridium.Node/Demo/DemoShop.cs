@@ -1,34 +1,39 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Text;
-using System.Text.Json;
 using Iridium.Actors;
 using Iridium.Vm.Image;
 
 namespace Iridium.Node.Demo;
 
 /// <summary>
-/// The shop of <c>iridium dev --demo</c>: carts, orders and a bank under light load. Some orders wait for approval, and
-/// some have failed after their charge, because of a bug to find.
+/// The shop of <c>iridium dev --demo</c>. It plays the application that embeds Iridium: it publishes orders, and its
+/// owner's automations react. One of them has a bug, so some orders have failed after their charge.
 /// </summary>
 /// <param name="stopping">Closes the shop.</param>
 internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster, CancellationToken stopping)
 {
-    /// <summary>The orders that the shop has when it opens.</summary>
-    private const int FirstOrders = 240;
+    /// <summary>Set for the other nodes of the demo, which must offer the same events and functions.</summary>
+    public const string MemberVariable = "IRIDIUM_DEMO_MEMBER";
 
-    /// <summary>One order in this many goes to a flat, whose address <c>order.py</c> misreads.</summary>
+    private const string EventType = "order.placed";
+
+    /// <summary>The orders that the shop has when it opens, which are the history that a backtest uses.</summary>
+    private const int FirstOrders = 120;
+
+    /// <summary>Of the first orders, one in this many goes to a flat, which <c>shipping.py</c> misreads.</summary>
     private const int OrdersPerFlat = 6;
 
     /// <summary>Orders that are placed together share their commits.</summary>
     private const int ConcurrentOrders = 32;
 
-    /// <summary>
-    /// After this many further orders the customers only browse, so that a demo that is left running stops growing.
-    /// </summary>
-    private const int MaxOrders = 500;
+    /// <summary>About an hour of further orders. After that, a demo that is left running stops growing.</summary>
+    private const int LaterOrders = 1800;
 
-    /// <summary>The mean pause between customers, which keeps the load light. It also spaces retries.</summary>
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(200);
+    /// <summary>The mean pause between orders, which keeps the load light.</summary>
+    private static readonly TimeSpan Pace = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Keeps a node that never joins from preventing the shop from opening.</summary>
     private static readonly TimeSpan JoinTimeout = TimeSpan.FromMinutes(1);
@@ -49,7 +54,6 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster, Can
         "margaret",
         "niklaus",
         "radia",
-        "tony",
     ];
 
     private static readonly string[] Addresses =
@@ -61,33 +65,38 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster, Can
         "Am Markt 17, Kassel, Germany",
     ];
 
-    private static readonly string[] Items = ["tea", "tea", "coffee", "coffee", "mug", "kettle"];
-
     private long _progressedAt = Stopwatch.GetTimestamp();
+
+    /// <summary>Declares the shop's event, its functions and its recipe, as an application does.</summary>
+    public static void AddTo(IIridiumBuilder iridium) =>
+        iridium
+            .AddEvent<OrderPlaced>(EventType)
+            .AddHostModule<ShopModule>("shop")
+            .AddRecipe("large_orders", version: 1, SourceOf("large_orders"));
 
     /// <summary>Waits until the cluster has its nodes, so that the programs are spread over it, or gives up.</summary>
     /// <param name="report">Receives what the user should read.</param>
     public async Task WaitForNodesAsync(int nodes, Action<string> report)
     {
         report($"Waiting for {nodes} nodes, and then opening the shop...");
-        for (TimeSpan waited = default; waited < JoinTimeout && await CountNodesAsync() < nodes; waited += Pace)
-            await Task.Delay(Pace, stopping);
+        for (TimeSpan waited = default; waited < JoinTimeout && await CountNodesAsync() < nodes; waited += RetryDelay)
+            await Task.Delay(RetryDelay, stopping);
         if (await CountNodesAsync() < nodes)
             report("Some nodes have not joined, so the shop opens without them. !cluster_members lists the others.");
     }
 
-    /// <summary>Opens the shop, and sends customers until it is cancelled.</summary>
+    /// <summary>Opens the shop, and places further orders until it is cancelled.</summary>
     /// <param name="report">Receives what the user should read.</param>
     public async Task RunAsync(Action<string> report)
     {
         try
         {
-            await OpenAsync();
+            int placed = await OpenAsync();
             report(
-                "The demo shop is open. Some orders have failed after their charge: find the bug from the dashboard's "
-                    + "overview, fix it, and retry them."
+                "The demo shop is open, and orders are coming in. In the dashboard, try another minimum for its "
+                    + "vouchers, and repair the orders that were charged and never shipped."
             );
-            await SendCustomersAsync();
+            await PlaceLaterOrdersAsync(placed);
         }
         catch (Exception failure) when (failure is IridiumException or Palladium.PythonException)
         {
@@ -99,24 +108,47 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster, Can
     private async Task<int> CountNodesAsync() =>
         (await cluster.GetMembersAsync(stopping)).Count(member => member is { Status: "Up", Alias: not null });
 
-    /// <summary>Deploys the shop, and places its first orders.</summary>
-    public async Task OpenAsync()
+    /// <summary>Deploys the automations, and places the first orders.</summary>
+    /// <returns>How many orders the shop has had.</returns>
+    public async Task<int> OpenAsync()
     {
-        // A data directory that the user chose may hold the shop already, with the user's fix.
-        Deployment? known = await PersistAsync(() => client.GetDeploymentAsync("order", stopping));
-        if (known is not null)
-            return;
-        var tests = FileBundle.Create([new("test_order.py", Encoding.UTF8.GetBytes(Read("test_order.py")))]);
-        var options = new DeployOptions { Author = "the demo", Note = "Opens the shop" };
-        await DeployAsync("bank", SourceOf("bank.py"));
-        await DeployAsync("cart", SourceOf("cart.py"));
-        ProgramSource order = SourceOf("order.py") with { Files = new ProgramFiles([tests]) };
-        await DeployAsync("order", order);
+        // A data directory that the user chose may hold the shop already, with the user's changes.
+        int placed = await PersistAsync(CountOrdersAsync);
+        if (placed > 0)
+            return placed;
+        var tests = FileBundle.Create([new("test_shipping.py", Encoding.UTF8.GetBytes(Read("test_shipping.py")))]);
+        await Task.WhenAll(
+            DeployAsync("shipping", SourceOf("shipping") with { Files = new ProgramFiles([tests]) }),
+            DeployAsync("vouchers", SourceOf("vouchers")),
+            DeployAsync("reviews", SourceOf("reviews"))
+        );
         var together = new ParallelOptions { MaxDegreeOfParallelism = ConcurrentOrders, CancellationToken = stopping };
-        await Parallel.ForAsync(1, FirstOrders + 1, together, (number, _) => PlaceAsync(number));
+        await Parallel.ForAsync(1, FirstOrders + 1, together, async (number, _) => await PlaceAsync(number));
+        return FirstOrders;
+    }
 
-        Task DeployAsync(string name, ProgramSource source) =>
-            PersistAsync(() => client.DeployAsync(name, source, options, stopping));
+    /// <remarks>The first orders are placed together, so the latest event need not have the highest number.</remarks>
+    private async Task<int> CountOrdersAsync()
+    {
+        var query = new EventQuery { Type = EventType, NewestFirst = true };
+        return await client
+            .ListEventsAsync(query, stopping)
+            .Take(FirstOrders)
+            .Select(logged => int.TryParse(logged.Id, CultureInfo.InvariantCulture, out int number) ? number : 0)
+            .DefaultIfEmpty()
+            .MaxAsync(cancellationToken: stopping);
+    }
+
+    private Task<Deployment> DeployAsync(string name, ProgramSource source)
+    {
+        // The log is empty, so a plan would have nothing to try.
+        var options = new DeployOptions
+        {
+            Author = "the demo",
+            Note = "Opens the shop",
+            SkipPlan = true,
+        };
+        return PersistAsync(() => client.DeployAsync(name, source, options, stopping));
     }
 
     /// <summary>Repeats an idempotent request that a busy machine has not answered in time.</summary>
@@ -132,7 +164,7 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster, Can
             }
             catch (IridiumException failure) when (IsTransient(failure) && !HasStalled())
             {
-                await Task.Delay(Pace, stopping);
+                await Task.Delay(RetryDelay, stopping);
             }
         }
     }
@@ -142,7 +174,7 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster, Can
 
     private bool HasStalled() => Stopwatch.GetElapsedTime(Volatile.Read(ref _progressedAt)) > StallTimeout;
 
-    private static ProgramSource SourceOf(string file) => new(Read(file), file);
+    private static ProgramSource SourceOf(string name) => new(Read($"{name}.py"), $"{name}.py");
 
     private static string Read(string file)
     {
@@ -150,57 +182,33 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster, Can
         return text.ReadToEnd();
     }
 
-    /// <summary>Places one of the first orders, and waits until it has shipped or failed, unless it is large.</summary>
-    private async ValueTask PlaceAsync(int number)
+    /// <summary>Publishes an order. Its id keeps a repeated request from placing it twice.</summary>
+    private Task<EventReceipt> PlaceAsync(int number)
     {
-        // Flats have even numbers and large orders odd ones, so no order meets the bug only after its approval.
-        string flat = number % OrdersPerFlat == 0 ? $"Flat {1 + number % 7}, " : "";
-        bool isLarge = number % 10 == 3;
-        int cents = (isLarge ? 7800 : 450) + 440 * (number % 9);
-        object[] arguments = [Customers[number % 11], flat + Addresses[number % Addresses.Length], cents];
-        IProgramAdmin order = client.GetProgram("order", $"{1000 + number}");
-        var once = new CallOptions { IdempotencyKey = "place" };
-        CallId call = await PersistAsync(() => order.SendAsync("place", arguments, once, stopping));
-        if (isLarge)
-            return;
-        try
-        {
-            await PersistAsync(() => client.GetResultAsync<string>(call, stopping));
-        }
-        catch (Palladium.UncaughtException)
-        {
-            // This is the failure that the visitor is to find, or the bank's timeout on a busy machine.
-        }
+        // Later orders avoid the bug, so that the visitor repairs as many as the guide says.
+        string flat = number <= FirstOrders && number % OrdersPerFlat == 0 ? $"Flat {1 + number % 7}, " : "";
+        var order = new OrderPlaced(
+            $"{Customers[number % Customers.Length]}@example.com",
+            flat + Addresses[number % Addresses.Length],
+            Total: 12.50m + number * 37 % 90
+        );
+        var placed = new IridiumEvent(EventType, order) { Id = $"{number}", Subject = $"order-{1000 + number}" };
+        return PersistAsync(() => client.PublishAsync(placed, stopping));
     }
 
-    private async Task SendCustomersAsync()
+    private async Task PlaceLaterOrdersAsync(int placed)
     {
-        for (int orders = 0; ; await Task.Delay(Pace * 2 * Random.Shared.NextDouble(), stopping))
+        for (int number = placed + 1; number <= placed + LaterOrders; number++)
         {
-            string customer = Customers[Random.Shared.Next(Customers.Length)];
+            await Task.Delay(Pace * 2 * Random.Shared.NextDouble(), stopping);
             try
             {
-                if (orders == MaxOrders || Random.Shared.Next(3) > 0)
-                {
-                    await CallCartAsync(customer, "total", []);
-                    continue;
-                }
-                var added = await CallCartAsync(customer, "add", [Items[Random.Shared.Next(Items.Length)]]);
-                bool isWorthOrdering = added is { } total && total.TryGetInt64(out long cents) && cents > 2000;
-                if (isWorthOrdering && Random.Shared.Next(3) == 0)
-                {
-                    orders++;
-                    await CallCartAsync(customer, "checkout", []);
-                }
+                await PlaceAsync(number);
             }
-            catch (Exception failure)
-                when (failure is IridiumException or Palladium.PythonException or InvalidOperationException)
+            catch (IridiumException)
             {
-                // The user is invited to kill nodes and to change the code. The dashboard shows what fails.
+                // The user is invited to experiment, for example with the tenant's limits. The next order may succeed.
             }
         }
     }
-
-    private Task<JsonElement> CallCartAsync(string customer, string function, object?[] arguments) =>
-        client.GetProgram("cart", customer).CallAsync<JsonElement>(function, arguments, null, stopping);
 }

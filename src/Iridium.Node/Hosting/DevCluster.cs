@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Iridium.Node.Demo;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Hosting;
@@ -104,6 +105,7 @@ internal sealed class DevCluster : IAsyncDisposable
         start.Environment[SettingAttribute.Of(nameof(options.SecretKeys)).Variable] = options.SecretKeys;
         start.Environment[NodeService.EndsWithInput] = "1";
         start.Environment[NodeHocon.DevChildVariable] = "1";
+        start.Environment[DemoShop.MemberVariable] = options.IsDemo ? "1" : null;
         start.RedirectStandardInput = true;
         start.RedirectStandardOutput = true;
         start.RedirectStandardError = true;

@@ -6,6 +6,7 @@ using Akka.Hosting;
 using Akka.Remote.Hosting;
 using Iridium.Actors;
 using Iridium.Mcp;
+using Iridium.Node.Demo;
 using Iridium.Node.Endpoints;
 using Iridium.Node.Options;
 using Iridium.Node.Terminal;
@@ -95,6 +96,8 @@ internal static class NodeApplication
                 : options.StoreIn(resources.Folder);
         });
         runtime.AddMcpServers(options.File.McpServers);
+        if (options.IsDemo || Environment.GetEnvironmentVariable(DemoShop.MemberVariable) is { Length: > 0 })
+            DemoShop.AddTo(runtime);
         builder.Services.AddAkka(NodeHocon.SystemName, akka =>
         {
             akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())

@@ -101,7 +101,7 @@ internal sealed class NodeService(
             );
         // A script that reads the node's output finds the address in the summary.
         if (options.DevNodes > 1 || options.IsDemo || resources.HasTerminal)
-            resources.Notes.Add($"The dashboard is at {LocalUrlOf(http)}/");
+            resources.Notes.Add($"The dashboard is at {LocalUrlOf(http)}/{(options.IsDemo ? "automations" : "")}");
         Socket? remote = options.RemoteAccess ? Open(options.RemoteShell, "the remote shell") : null;
         var shell = new RemoteShell(ShellOptions.From(system.Settings.Config).Remote, screen => sessions.Open(screen));
         // The sockets already queue connections, so an interactive node can show its prompt before ASP.NET Core starts.

@@ -1,17 +1,24 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Net.Http.Json;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 
 namespace Iridium.Node.Tests.Dashboard;
 
-/// <summary>The story of <c>iridium dev --demo</c> in a real browser, as docs/operate/dashboard.md tells it.</summary>
+/// <summary><c>iridium dev --demo</c> in a real browser. The README's picture comes from here.</summary>
 [Trait("Category", "Browser")]
-public sealed class DemoBrowserTests
+public sealed class DemoBrowserTests : IAsyncLifetime
 {
-    [Fact]
-    public async Task A_visitor_finds_and_fixes_the_bug_retries_the_orders_and_sees_a_node_fail()
+    private const string Shipping = "[data-path=shipping]";
+
+    private Process _demo = null!;
+    private DashboardTab _tab = null!;
+
+    public async Task InitializeAsync()
     {
-        using Process demo = Process.Start(
+        _tab = await DashboardTab.OpenAsync();
+        _demo = Process.Start(
             new ProcessStartInfo(
                 Path.Combine(AppContext.BaseDirectory, "iridium"),
                 "dev --demo --http-port 0 --server-bind-port 0"
@@ -21,136 +28,217 @@ public sealed class DemoBrowserTests
                 RedirectStandardOutput = true,
             }
         )!;
-        try
-        {
-            string address = await ReadAddressAsync(demo).WaitAsync(TimeSpan.FromMinutes(2));
-            await using DashboardTab tab = await DashboardTab.OpenAsync();
-
-            await FindBugAsync(tab, address);
-            await FixBugAsync(tab);
-            await RetryAsync(tab, address);
-            await ApproveAsync(tab, address);
-
-            await tab.Page.GoToAsync($"{address}?since=5m");
-            await tab.ShowsAsync("[data-node=node3]", "Up");
-            await tab.ShowsAsync("#failures", "Before v2");
-            await tab.ReviewAsync("overview");
-            int calls = await CountCallsAsync(tab);
-            ChildOf(demo, "node3").Kill();
-            await tab.Page.WaitForFunctionAsync("() => !document.querySelector('[data-node=node3] .good')");
-            Assert.InRange(await CountCallsAsync(tab), calls, int.MaxValue);
-            demo.StandardInput.Close();
-            await tab.ShowsAsync("#offline:not([hidden])", "does not reply");
-            tab.AssertNoProblems();
-        }
-        finally
-        {
-            demo.StandardInput.Close();
-            if (!demo.WaitForExit(TimeSpan.FromSeconds(30)))
-                demo.Kill(entireProcessTree: true);
-        }
     }
 
-    private static async Task FindBugAsync(DashboardTab tab, string address)
+    public async Task DisposeAsync()
     {
-        await tab.Page.GoToAsync(address);
-        await tab.ShowsAsync("#failures", "KeyError at order.py:27");
-        await tab.FollowAsync("nav a", "Failures");
-        await tab.ShowsAsync(".group", "40 open");
-        await tab.ReviewAsync("demo-failures");
-        await tab.FollowAsync(".group a", "Debug");
-        await tab.ShowsAsync(".current", "CARRIERS[country]");
-        await tab.Page.Keyboard.PressAsync("ArrowUp");
-        await tab.ShowsAsync(".current", "status = \"paid\"");
-        await tab.ClickAsync("#globals [data-path=country] .rewind");
-        await tab.ShowsAsync(".current", "address.split");
-        await tab.ClickAsync("[data-line='26'] a");
-        await tab.ShowsAsync(".number.set", "26");
-        await tab.ClickAsync("[data-command=continue]");
-        await tab.ShowsAsync(".current", "status = \"paid\"");
-        await tab.ClickAsync("#globals [data-path=country] .rewind");
-        await tab.ShowsAsync("#notice", "from None to");
-        await tab.ShowsAsync("#locals [data-path=address]", "Flat");
-        await tab.ReviewAsync("demo-debugger");
+        _demo.StandardInput.Close();
+        if (!_demo.WaitForExit(TimeSpan.FromSeconds(30)))
+            _demo.Kill(entireProcessTree: true);
+        _demo.Dispose();
+        await _tab.DisposeAsync();
     }
 
-    private static async Task FixBugAsync(DashboardTab tab)
+    /// <summary>As docs/get-started/demo.md tells it.</summary>
+    [Fact]
+    public async Task A_visitor_changes_a_rule_sees_its_backtest_repairs_the_orders_and_kills_a_node()
     {
-        await tab.FollowAsync("a", "Edit the code");
-        await tab.ShowsAsync("#problems", "No errors");
+        Uri address = await ReadAddressAsync().WaitAsync(TimeSpan.FromMinutes(2));
+        await _tab.Page.GoToAsync($"{address}");
+        await _tab.ShowsAsync($"{Shipping} .failures", "20 runs failed");
+        await _tab.ReviewAsync("demo-automations");
+
+        await ChangeRuleAsync();
+        await _tab.FollowAsync("nav a", "Automations");
+        await _tab.FollowAsync($"{Shipping} .failures a", "Debug");
+        await FindBugAsync();
+        await _tab.ReviewAsync("demo-debugger");
+        await FixBugAsync();
+        await RepairAsync(address);
+        await KillNodeAsync(address);
+        _tab.AssertNoProblems();
+    }
+
+    /// <summary>As docs/operate/dashboard.md tells it.</summary>
+    [Fact]
+    public async Task An_operator_fixes_the_bug_retries_the_orders_moves_a_program_and_sees_a_node_fail()
+    {
+        var root = new Uri(await ReadAddressAsync().WaitAsync(TimeSpan.FromMinutes(2)), "./");
+        await _tab.Page.GoToAsync($"{root}");
+        await _tab.ShowsAsync("#failures", "KeyError at shipping.py:14");
+        await _tab.FollowAsync("nav a", "Failures");
+        await _tab.ShowsAsync(".group", "20 open");
+        await _tab.ReviewAsync("operator-failures");
+        await _tab.FollowAsync(".group a", "Debug");
+        await FindBugAsync();
+        await _tab.ReviewAsync("operator-debugger");
+        await FixBugAsync();
+        await _tab.ShowsAsync(".added", "[-1]");
+        await _tab.ReviewAsync("operator-deployment");
+
+        await _tab.FollowAsync("nav a", "Failures");
+        await _tab.FollowAsync(".group a", "Retry all");
+        await _tab.FollowAsync("button", "Retry 20 programs");
+        await _tab.ShowsAsync(".title", "Completed");
+        await _tab.ShowsAsync(".facts div", "Succeeded20");
+        await _tab.ReviewAsync("operator-job");
+        await _tab.FollowAsync("nav a", "Failures");
+        await _tab.ShowsAsync(".group", "None open");
+        await MoveAndCallAsync(root);
+
+        await _tab.Page.GoToAsync($"{root}?since=5m");
+        await _tab.ShowsAsync("[data-node=node3]", "Up");
+        await _tab.ShowsAsync("#failures", "Before v2");
+        await _tab.ReviewAsync("overview");
+        int calls = await CountCallsAsync();
+        await KillAsync("node3");
+        Assert.InRange(await CountCallsAsync(), calls, int.MaxValue);
+        _demo.StandardInput.Close();
+        await _tab.ShowsAsync("#offline:not([hidden])", "does not reply");
+        _tab.AssertNoProblems();
+    }
+
+    private async Task ChangeRuleAsync()
+    {
+        await _tab.FollowAsync("[data-path=vouchers] a", "Settings");
+        await _tab.Page.EvaluateExpressionAsync("document.querySelector('[name=\"setting:MINIMUM\"]').select()");
+        await _tab.Page.TypeAsync("[name='setting:MINIMUM']", "50");
+        await _tab.ClickAsync("button", "Try on recent events");
+        await _tab.ShowsAsync("#sheet .backtest tr:has(.differs)", "shop.send_voucher");
+        await _tab.ShowsAsync("#sheet .subjects mark", "send_voucher");
+        // The list has the focus, whose ring would be in the README's picture.
+        await _tab.Page.EvaluateExpressionAsync("document.activeElement.blur()");
+        await _tab.ReviewAsync("demo-backtest");
+        await _tab.ClickAsync("#sheet button", "Save");
+        await _tab.ShowsAsync("#versions", "v2");
+    }
+
+    private async Task FindBugAsync()
+    {
+        await _tab.ShowsAsync(".current", "CARRIERS[country]");
+        await _tab.Page.Keyboard.PressAsync("ArrowUp");
+        await _tab.ShowsAsync(".current", "charge(");
+        await _tab.Page.Keyboard.PressAsync("ArrowUp");
+        await _tab.ShowsAsync(".current", "address.split");
+        await _tab.ClickAsync("[data-line='13'] a");
+        await _tab.ShowsAsync(".number.set", "13");
+        await _tab.ClickAsync("[data-command=continue]");
+        await _tab.ShowsAsync(".current", "charge(");
+        await _tab.ClickAsync("#locals [data-path=country] .rewind");
+        await _tab.ShowsAsync(".current", "address.split");
+        await _tab.ShowsAsync("#locals [data-path=address]", "Flat");
+    }
+
+    private async Task FixBugAsync()
+    {
+        await _tab.FollowAsync("a", "Edit the code");
+        await _tab.ShowsAsync("#problems", "No errors");
         // The cursor is at the end of the line that the debugger was on.
-        await tab.Page.Keyboard.PressAsync("ArrowLeft");
-        await tab.Page.Keyboard.PressAsync("Backspace");
-        await tab.Page.Keyboard.TypeAsync("-");
-        await tab.ShowsAsync("#problems", "SyntaxError");
-        await tab.Page.Keyboard.TypeAsync("1");
-        await tab.ShowsAsync("#problems", "No errors");
-        await tab.ClickAsync("button", "Run the tests");
-        await tab.ShowsAsync("#tests", "2 passed, 0 failed");
-        await tab.ClickAsync("button", "Show the plan");
-        await tab.ShowsAsync("#plan", "Version 2 can be deployed");
-        await tab.ShowsAsync("#plan .badge", "Fixed");
-        await tab.ReviewAsync("demo-editor");
-        await tab.FollowAsync("button", "Deploy version 2");
-        await tab.ShowsAsync(".added", "[-1]");
-        await tab.ReviewAsync("demo-deployment");
+        await _tab.Page.Keyboard.PressAsync("ArrowLeft");
+        await _tab.Page.Keyboard.PressAsync("Backspace");
+        await _tab.Page.Keyboard.TypeAsync("-");
+        await _tab.ShowsAsync("#problems", "SyntaxError");
+        await _tab.Page.Keyboard.TypeAsync("1");
+        await _tab.ShowsAsync("#problems", "No errors");
+        await _tab.ClickAsync("button", "Run the tests");
+        await _tab.ShowsAsync("#tests", "2 passed, 0 failed");
+        await _tab.ClickAsync("#show-plan");
+        await _tab.ShowsAsync("#plan", "Version 2 can be deployed");
+        await _tab.ShowsAsync("#plan .backtest", "20 subjects with other effects");
+        await _tab.ReviewAsync("demo-editor");
+        await _tab.FollowAsync("button", "Deploy version 2");
     }
 
-    private static async Task RetryAsync(DashboardTab tab, string address)
+    private async Task RepairAsync(Uri address)
     {
-        await tab.FollowAsync("nav a", "Failures");
-        await tab.FollowAsync(".group a", "Retry all");
-        await tab.FollowAsync("button", "Retry 40 programs");
-        await tab.ShowsAsync(".title", "Completed");
-        await tab.ShowsAsync(".facts div", "Succeeded40");
-        await tab.ReviewAsync("demo-job");
-        await tab.FollowAsync("td a", "order/1006");
-        await tab.ShowsAsync("[data-path=status]", "'shipped'");
-        await tab.ReviewAsync("demo-order");
-        await tab.FollowAsync(".timeline a[href*='name=bank']");
-        await tab.ShowsAsync("[data-path=charged_twice]", "[]");
-        await tab.ReviewAsync("demo-bank");
-        await tab.Page.GoToAsync($"{address}failures");
-        await tab.ShowsAsync(".group", "None open");
+        await _tab.ClickAsync("button", "Retry all");
+        await _tab.ShowsAsync("#sheet", "none fails again");
+        await _tab.CaptureAsync("demo-retry");
+        await _tab.ClickAsync("#sheet button", "Retry 20 runs");
+        await _tab.ShowsAsync($"{Shipping}:not(:has(.failures))", "Succeeded");
+        await _tab.Page.GoToAsync($"{new Uri(address, "activity?subject=order-1006")}");
+        await _tab.ShowsAsync(".steps", "DHL");
+        await _tab.ReviewAsync("demo-order");
     }
 
-    private static async Task ApproveAsync(DashboardTab tab, string address)
+    /// <summary>Orders keep arriving, and the runs that wait on any node still end.</summary>
+    private async Task KillNodeAsync(Uri address)
     {
-        await tab.Page.GoToAsync($"{address}program?name=order/1003");
-        await tab.ShowsAsync("main", "approved.wait()");
-        // The order may be passivated, and the first node that is offered may be the one that it last ran on.
-        await MoveAsync(tab);
-        await tab.Page.ReloadAsync();
+        await _tab.Page.GoToAsync($"{address}");
+        await _tab.FollowAsync("#view", "Operations");
+        await _tab.ShowsAsync("[data-node=node3]", "Up");
+        using var http = new HttpClient { BaseAddress = new Uri(address, "api/") };
+        HashSet<string> waiting = await ListReviewsAsync(http, "waiting");
+        await KillAsync("node3");
+        await _tab.FollowAsync("#view", "Automations");
+        await _tab.FollowAsync("nav a", "Activity");
+        await _tab.ShowsAsync("#latest .what", "order-");
+        int latest = await _tab.Page.EvaluateExpressionAsync<int>(
+            "parseInt(document.querySelector('#latest .what').textContent.split('order-')[1])"
+        );
+        foreach (int order in Enumerable.Range(latest + 1, 3))
+            await _tab.ShowsAsync("#latest li:has(.badge.good)", $"order-{order}");
+        await _tab.ReviewAsync("demo-activity");
+
+        Assert.NotEmpty(waiting);
+        await Poll.UntilAsync(async () => !waiting.Overlaps(await ListReviewsAsync(http, "waiting")));
+        await Poll.UntilAsync(async () => waiting.IsSubsetOf(await ListReviewsAsync(http, "succeeded")));
+    }
+
+    /// <summary>Returns the subjects of the runs of <c>reviews</c> that have a status.</summary>
+    private static async Task<HashSet<string>> ListReviewsAsync(HttpClient http, string status)
+    {
+        var page = await http.GetFromJsonAsync<JsonElement>($"runs?deployment=reviews&status={status}&limit=500");
+        return [.. page.GetProperty("items").EnumerateArray().Select(run => $"{run.GetProperty("subject")}")];
+    }
+
+    private async Task MoveAndCallAsync(Uri root)
+    {
+        using var http = new HttpClient { BaseAddress = new Uri(root, "api/") };
+        const string Source = "status = 'new'\ndef approve():\n    global status\n    status = 'approved'";
+        (await http.PutAsJsonAsync("deployments/refund", new { source = Source })).EnsureSuccessStatusCode();
+        (await http.PostAsync("programs/refund/-/start", content: null)).EnsureSuccessStatusCode();
+        await _tab.Page.GoToAsync($"{root}program?name=refund");
+        // The program may be passivated, and the first node that is offered may be the one that it last ran on.
+        await MoveAsync();
+        await _tab.Page.ReloadAsync();
         // If it has been passivated again, the same node is offered first, but never last.
-        await tab.Page.EvaluateExpressionAsync(
+        await _tab.Page.EvaluateExpressionAsync(
             "document.querySelector('select[name=to] option:last-of-type').selected = true"
         );
-        await MoveAsync(tab);
-        await tab.ShowsAsync(".timeline", "moved to node");
-        await tab.ClickAsync("[data-function=approve] button");
-        await tab.ShowsAsync("[data-path=status]", "'shipped'");
+        await MoveAsync();
+        await _tab.ShowsAsync(".timeline", "moved to node");
+        await _tab.ClickAsync("[data-function=approve] button");
+        await _tab.ShowsAsync("[data-path=status]", "'approved'");
     }
 
-    private static async Task MoveAsync(DashboardTab tab)
+    /// <summary>Kills a node, and waits until the overview shows that.</summary>
+    private async Task KillAsync(string alias)
     {
-        await tab.ClickAsync("button", "Move");
-        await tab.ClickAsync("dialog button", "Confirm");
-        await tab.ShowsAsync("#result", "The program runs on");
+        ChildOf(_demo, alias).Kill();
+        await _tab.Page.WaitForFunctionAsync($"() => !document.querySelector('[data-node={alias}] .good')");
     }
 
-    private static Task<int> CountCallsAsync(DashboardTab tab) =>
-        tab.Page.EvaluateExpressionAsync<int>(
+    private async Task MoveAsync()
+    {
+        await _tab.ClickAsync("button", "Move");
+        await _tab.ClickAsync("dialog button", "Confirm");
+        await _tab.ShowsAsync("#result", "The program runs on");
+    }
+
+    private Task<int> CountCallsAsync() =>
+        _tab.Page.EvaluateExpressionAsync<int>(
             "parseInt(document.querySelector('.chart strong').textContent.replace(',', ''))"
         );
 
-    private static async Task<string> ReadAddressAsync(Process demo)
+    private async Task<Uri> ReadAddressAsync()
     {
         string output = "";
         while (!output.Contains("The demo shop", StringComparison.Ordinal))
-            output += $"{await demo.StandardOutput.ReadLineAsync() ?? throw new EndOfStreamException(output)}\n";
+            output += $"{await _demo.StandardOutput.ReadLineAsync() ?? throw new EndOfStreamException(output)}\n";
         Assert.Matches(@"(?s)Waiting for 3 nodes.*Welcome to Iridium.*is open", output);
-        _ = demo.StandardOutput.ReadToEndAsync();
-        return Regex.Match(output, @"The dashboard is at (\S+)").Groups[1].Value;
+        _ = _demo.StandardOutput.ReadToEndAsync();
+        return new Uri(Regex.Match(output, @"The dashboard is at (\S+)").Groups[1].Value);
     }
 
     private static Process ChildOf(Process parent, string alias) =>

@@ -106,7 +106,7 @@ public sealed class DocumentationTests
     [Fact]
     public void The_samples_get_no_warning()
     {
-        string[] folders = [Samples, HelpdeskScripts, "src/Iridium.Node/Demo"];
+        string[] folders = [Samples, HelpdeskScripts];
         using var output = new StringWriter();
 
         new CheckCommand(output, output, json: false).Run([.. folders.Select(one => Path.Combine(Page.Root, one))]);
