@@ -80,7 +80,7 @@ internal sealed class EventLogBenchmark : IBenchmark
     }
 
     /// <summary>Adds events with their runs, but without instances, which is much faster than handling them.</summary>
-    private static void CopyHandledEvent(BenchmarkStore store, int count)
+    public static void CopyHandledEvent(BenchmarkStore store, int count)
     {
         const string OfEvent = "tenant, content_hash, published_at, expires_at, type, source, happened_at, data";
         const string OfRun = "tenant, deployment, handler, started_at, cause";

@@ -43,10 +43,34 @@ internal sealed class DashboardBenchmark : IBenchmark
                 print(line)
         """;
 
+    /// <summary>One run in five fails, and the others wait.</summary>
+    private const string Reminders = """
+        import asyncio
+        from iridium import on
+
+        @on("created", per="subject")
+        async def remind(event):
+            await asyncio.sleep(86400 / event.data)
+        """;
+
+    private const string Thanks = """
+        from iridium import on
+
+        @on("paid")
+        def thank(event): pass
+
+        def spin(rounds):
+            total = 0
+            for number in range(rounds):
+                total += number
+        """;
+
+    private const int SpinRounds = 1_000_000;
+
     public string Verb => "dashboard";
 
     public string Summary =>
-        "pages with a million programs, steps back in the debugger, and paging: --filter pages, steps or paging";
+        "pages with a million programs or events, the debugger, and paging: --filter pages, console, steps or paging";
 
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
@@ -58,9 +82,74 @@ internal sealed class DashboardBenchmark : IBenchmark
             ("steps", () => Steps(site)),
             ("paging", () => Paging(site, options)),
             ("pages", () => Pages(site, store, options)),
+            ("console", () => CustomerPages(options)),
         ];
         foreach (Figure figure in parts.Where(part => options.Wants(part.Name)).SelectMany(part => part.Measure()))
             yield return figure;
+    }
+
+    /// <summary>
+    /// A customer's pages with a million handled events. One instance computes without end, and replays of another keep
+    /// the worker for tools and all places for costly requests taken. It has its own store, which the copied rows
+    /// spoil.
+    /// </summary>
+    private static IEnumerable<Figure> CustomerPages(BenchmarkOptions options)
+    {
+        using var store = new BenchmarkStore();
+        using var site = new Site(store.Location);
+        IridiumClient client = site.Client;
+        client.DeployAsync("reminders", new ProgramSource(Reminders, "reminders.py")).Wait();
+        client.DeployAsync("thanks", new ProgramSource(Thanks, "thanks.py")).Wait();
+        const int Invoices = 50;
+        for (int invoice = 0; invoice < Invoices; invoice++)
+            client.PublishAsync(new("created", invoice % 5) { Subject = $"invoice-{invoice}" }).Wait();
+        client.PublishAsync(new("paid", 1) { Subject = "invoice-7" }).Wait();
+        SpinWait.SpinUntil(() => client.CountWaitingEventsAsync().Result == 0);
+        int count = options.Scaled(1_000_000);
+        EventLogBenchmark.CopyHandledEvent(store, count);
+        if (BenchmarkStore.IsPostgreSql)
+            store.Execute("VACUUM ANALYZE");
+
+        using var done = new CancellationTokenSource();
+        client.GetProgram("thanks", "replayed").CallAsync<object>("spin", [SpinRounds]).Wait();
+        Task[] load =
+        [
+            RepeatAsync(() => client.GetProgram("thanks", "busy").CallAsync<object>("spin", [SpinRounds])),
+            .. Enumerable
+                .Range(0, 8)
+                .Select(_ =>
+                    RepeatAsync(() => site.GetAsync("debug?name=thanks/replayed&do=reverse&break=thanks.py:1"))
+                ),
+        ];
+        (string Page, string Expected)[] pages =
+        [
+            ("automations", "10 runs failed"),
+            ("automation?name=thanks", "Recent runs"),
+            ("activity", "order-"),
+            ("activity?subject=invoice-7", "reminders"),
+            ("activity?subject=unknown-7", "No such event"),
+            ("activity?status=Waiting", "invoice-49"),
+            ("activity?automation=reminders", "invoice-49"),
+            ("activity?automation=thanks&status=Failed", "There are no failed runs"),
+            ("connections", "Secrets"),
+        ];
+        foreach ((string page, string expected) in pages)
+        {
+            if (!site.Get(page).Html.Contains(expected, StringComparison.Ordinal))
+                throw new InvalidOperationException($"{page} lacks {expected}.");
+            string name = $"{count} events, busy worker: /{page}";
+            yield return Duel.Run(name, "ms", options.Rounds, () => site.Get(page).Milliseconds, "500").Single();
+        }
+        if (Array.Find(load, task => task.IsCompleted) is { } ended)
+            throw new InvalidOperationException("The worker was not busy.", ended.Exception);
+        done.Cancel();
+        Task.WhenAll(load).ContinueWith(_ => { }, TaskScheduler.Default).Wait();
+
+        async Task RepeatAsync(Func<Task> work)
+        {
+            while (!done.IsCancellationRequested)
+                await work();
+        }
     }
 
     /// <summary>Each program has a run, and one in ten has a failure.</summary>
@@ -255,6 +344,8 @@ internal sealed class DashboardBenchmark : IBenchmark
 
         public void Call(string key, string function, params object[] arguments) =>
             Client.GetProgram("shop", key).CallAsync<object?>(function, arguments).Wait();
+
+        public Task<string> GetAsync(string page) => _http.GetStringAsync(page);
 
         public Reply Get(string page)
         {
