@@ -15,6 +15,9 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
     /// <summary>Bounds each read when a subscriber catches up on long output.</summary>
     private const int StorePage = 64 << 10;
 
+    /// <summary>Whether <see cref="ReadAsync"/> leaves the owner alone, which refuses it when a pause begins.</summary>
+    public bool ReadsOnlyStore { get; init; }
+
     public async IAsyncEnumerable<OutputChunk> ReadAsync(
         long offset,
         [EnumeratorCancellation] CancellationToken cancellationToken
@@ -25,11 +28,11 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
             id.Node is null && node.Session.Store is { } store
                 ? await store.FindWithPackedAsync(id).ConfigureAwait(false)
                 : null;
-        if (stored is { State.Owner: null } passivated)
+        if (stored is not null && (stored.State.Owner is null || ReadsOnlyStore))
         {
-            var all = passivated.Packed is null
-                ? ReadStoredAsync(node, passivated.Instance, offset, long.MaxValue, cancellationToken)
-                : OutputOf(passivated.Packed, offset).ToAsyncEnumerable();
+            var all = stored.Packed is null
+                ? ReadStoredAsync(node, stored.Instance, offset, long.MaxValue, cancellationToken)
+                : OutputOf(stored.Packed, offset).ToAsyncEnumerable();
             await foreach (OutputChunk chunk in all.ConfigureAwait(false))
                 yield return chunk;
             yield break;

@@ -43,7 +43,7 @@ internal sealed class RunStepReader(IridiumClient client)
         }
     }
 
-    private static async Task<string> ReadOutputAsync(
+    private async Task<string> ReadOutputAsync(
         ProgramHandle program,
         ProgramRun run,
         CancellationToken cancellationToken
@@ -51,11 +51,8 @@ internal sealed class RunStepReader(IridiumClient client)
     {
         long end = Math.Min(run.OutputEnd ?? long.MaxValue, run.OutputStart + MaxOutput);
         var text = new StringBuilder();
-        IAsyncEnumerable<OutputChunk> chunks = program.ReadOutputAsync(
-            run.OutputStart,
-            follow: false,
-            cancellationToken
-        );
+        var output = new OutputSubscriber(program.Id, client.Context) { ReadsOnlyStore = true };
+        IAsyncEnumerable<OutputChunk> chunks = output.ReadAsync(run.OutputStart, cancellationToken);
         await foreach (OutputChunk chunk in chunks.TakeWhile(chunk => chunk.Offset < end).ConfigureAwait(false))
             text.Append(chunk.Text.AsSpan(0, (int)(Math.Min(chunk.End, end) - chunk.Offset)));
         return text.ToString().TrimEnd('\n');

@@ -91,6 +91,7 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
                 send_mail("a", "watched")
             @on("invoice.paid", per="subject")
             def note(event):
+                print("Paid")
                 send_mail("b", "noted")
                 paid.set()
                 send(close, after=0.01)
@@ -104,6 +105,7 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
         await PublishAsync(client, "invoice.paid", 1);
         await UntilAsync(client, RunStatus.Succeeded, 3);
 
+        Assert.Contains("Output Paid", await StepsOfAsync("note"));
         Assert.Equal(
             [
                 "Line     await paid.wait()",
@@ -111,7 +113,7 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
                 "Line     send_mail(\"a\", \"watched\")",
                 "Effect billing.send_mail('a', 'watched')",
             ],
-            await StepsOfAsync("watch")
+            (await StepsOfAsync("watch")).Except(["Output Paid"])
         );
         Assert.Equal(
             ["Line     send_mail(\"c\", \"closed\")", "Effect billing.send_mail('c', 'closed')"],
