@@ -35,6 +35,9 @@ internal enum SlotUse
 
     /// <summary><c>setting()</c> gives it its value.</summary>
     Setting = 256,
+
+    /// <summary>Top-level code reads a setting, or another such variable, on its way to binding it.</summary>
+    FromSetting = 512,
 }
 
 /// <summary>
@@ -235,6 +238,7 @@ internal sealed class VersionFacts
         RuntimeHelpers.EnsureSufficientExecutionStack();
         string imported = "";
         bool isInSetting = false;
+        bool hasReadSetting = false;
         EncodedInstruction previous = default;
         foreach (EncodedInstruction instruction in EncodedInstruction.AllOf(main))
         {
@@ -245,6 +249,13 @@ internal sealed class VersionFacts
                         ? SlotUse.Bound | SlotUse.Used
                         : SlotUse.Used | SlotUse.PassedOn
                 );
+            if (instruction.Opcode == Opcode.Setglobal)
+            {
+                Note(instruction.D, hasReadSetting ? SlotUse.FromSetting : SlotUse.None);
+                hasReadSetting = false;
+            }
+            else if (instruction.KindOfD == OperandKind.Global)
+                hasReadSetting |= Has(instruction.D, SlotUse.Setting | SlotUse.FromSetting);
             if (instruction.Opcode == Opcode.Import)
                 imported = TextOf(instruction);
             if (instruction.Opcode == Opcode.Import && _program.ModulesByName.TryGetValue(imported, out int other))

@@ -230,7 +230,9 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
         bool isDeclared =
             name.Any(char.IsUpper) && !name.Any(char.IsLower)
             || Link.New.Has(slot, SlotUse.Final)
-            || Link.Old.Has(old, SlotUse.Final | SlotUse.Setting);
+            || Link.Old.Has(old, SlotUse.Final | SlotUse.Setting)
+            // Otherwise `vips = set(VIPS)` would silently ignore a change of the setting.
+            || Link.New.Has(slot, SlotUse.FromSetting) && !Link.New.Has(slot, SlotUse.Mutated);
         return !IsRebound(slot, old) && IsUnchanged(slot, old) && (isDeclared || heaps.Structure.IsImmutable(live));
     }
 
