@@ -63,6 +63,10 @@ public static class TicketRoutes
     {
         db.RemoveRange(await db.TicketsOf(user.Company()).Where(ticket => ticket.Id == id).ToListAsync());
         await db.SaveChangesAsync();
+        // An event that is still in the outbox would bring the ticket's data back.
+        await db.Set<OutboxEvent>()
+            .Where(row => row.Tenant == user.Company() && row.Subject == id)
+            .ExecuteDeleteAsync();
         await iridium.ForTenant(user.Company()).EraseSubjectAsync(id);
     }
 
