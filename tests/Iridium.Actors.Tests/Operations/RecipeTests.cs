@@ -223,13 +223,66 @@ public sealed class RecipeTests : IAsyncLifetime
 
         Assert.True(await node.Tenants.Jobs.CancelAsync((await node.Tenants.Jobs.ListAsync()).Single().Id));
         released.SetResult();
+        await node.Client.ForTenant("a").GetDeploymentHandle(Name).SetSettingsAsync(Days(3));
         await new RecipeRollouts(node.Client.Context, node.Services).StartDueAsync();
 
         Assert.Single(await node.Tenants.Jobs.ListAsync());
-        Assert.Equal(["a: An operator has stopped the update to version 2."], await ListBehindAsync(node));
+        Assert.Equal(["a: An operator has stopped the rollout of version 2."], await ListBehindAsync(node));
         Assert.True(await InstallAsync(node, "a") is { RecipeVersion: 2, RecipeProblem: null });
 
         static bool IsSelection(FaultyStore.Operation operation) => operation.Mentions(Name) && operation.Mentions("");
+    }
+
+    [Fact]
+    public async Task A_failure_that_is_no_verdict_is_tried_again()
+    {
+        TestNode node = await StartAsync(1, First);
+        await InstallAsync(node, "a");
+        await node.Tenants.SetGrantsAsync("a", new Grants { HostModules = [] });
+        node = await ReleaseAsync(node, 2, Second);
+        await WaitForRolloutAsync(node);
+        Assert.Matches("mail.*It will be tried again.$", Assert.Single(await ListBehindAsync(node)));
+
+        await node.Tenants.SetGrantsAsync("a", new Grants());
+        _store.Execute($"UPDATE iridium_deployment SET recipe_retry_at = {TestStore.Time(0)}");
+
+        await UntilVersionAsync(node, "a", 2);
+    }
+
+    [Fact]
+    public async Task A_version_with_errors_is_not_rolled_out_and_can_be_corrected()
+    {
+        TestNode node = await StartAsync(1, First);
+        await InstallAsync(node, "a");
+
+        node = await ReleaseAsync(node, 2, "def (");
+        await new RecipeRollouts(node.Client.Context, node.Services).StartDueAsync();
+
+        Assert.Empty(await node.Tenants.Jobs.ListAsync());
+        Assert.Equal(["a: Version 2 has errors, which the node's log shows."], await ListBehindAsync(node));
+        await UntilVersionAsync(await ReleaseAsync(node, 2, Second), "a", 2);
+    }
+
+    [Fact]
+    public async Task A_container_that_is_made_from_a_setting_follows_it_unless_it_is_state()
+    {
+        const string Source = """
+            from iridium import setting
+            DAYS = setting(7, "Days")
+            config = {"days": DAYS}
+            limits = [day * 2 for day in config.values()]
+            seen = [DAYS]
+            def note(day): seen.append(day)
+            def read(): return f"{config} {limits} {seen}"
+            """;
+        TestNode node = await StartAsync(1, Source);
+        await InstallAsync(node, "a");
+        ProgramHandle instance = node.Client.ForTenant("a").GetProgram(Name, "1");
+        await instance.Call("read");
+
+        await InstallAsync(node, "a", days: 3);
+
+        Assert.Equal("{'days': 3} [6] [7]", await instance.Call<string>("read"));
     }
 
     [Fact]

@@ -19,7 +19,7 @@ internal sealed class IridiumRecipes(string tenant, ClientContext context)
     {
         RecipeVersion recipe = context.Recipes.Get(name).Id;
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        string? obstacle = await RecipeRollouts.FindObstacleAsync(node, store, recipe).ConfigureAwait(false);
+        string? obstacle = await RecipeRollouts.FindObstacleAsync(context, node, store, recipe).ConfigureAwait(false);
         IAsyncEnumerable<Installation> behind = context.ReadAllAsync<Installation>(
             (open, last) => open.Recipes.ListBehindAsync(recipe, last?.Tenant ?? afterTenant, ClientContext.Page),
             cancellationToken
@@ -31,13 +31,12 @@ internal sealed class IridiumRecipes(string tenant, ClientContext context)
                 .ConfigureAwait(false);
             if (deployment?.RecipeVersion is not { } version || version >= recipe.Version)
                 continue;
-            bool isDue = installation.Offer < recipe.Version;
-            yield return isDue
-                ? deployment with
-                {
-                    RecipeProblem = obstacle ?? RecipeRules.ExplainWait(installation, recipe.Version),
-                }
-                : deployment;
+            bool isUntried = installation.Offer < recipe.Version && installation.RetryAt is null;
+            string? wait = obstacle ?? RecipeRules.ExplainWait(installation, recipe.Version);
+            yield return deployment with
+            {
+                RecipeProblem = isUntried ? wait : deployment.RecipeProblem,
+            };
         }
     }
 

@@ -54,6 +54,18 @@ internal sealed class RecipeCatalog(IReadOnlyList<RegisteredRecipe> recipes)
             recipe.Summary.HostFunctions.All(function => grants.DenyFunction(function.Name) is null);
     }
 
+    /// <summary>
+    /// Returns whether no tenant can compile a recipe. That is unknown if each has its own functions.
+    /// </summary>
+    public async Task<bool> HasErrorsAsync(NodeServices node, string name)
+    {
+        Tenant any = node.Tenants[ProgramId.DefaultTenant];
+        if (await node.Hosts.GetAsync(any).ConfigureAwait(false) != node.Host)
+            return false;
+        CompiledRecipe[] compiled = await CompileAsync(node, any.Name).ConfigureAwait(false);
+        return compiled.All(recipe => recipe.Description.Name != name);
+    }
+
     /// <summary>Returns the recipes that compile with a tenant's host functions, whatever its grants are.</summary>
     public async Task<CompiledRecipe[]> CompileAsync(NodeServices node, string tenant)
     {

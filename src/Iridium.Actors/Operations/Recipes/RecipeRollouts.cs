@@ -13,9 +13,18 @@ internal sealed class RecipeRollouts(ClientContext context, NodeServices node)
 {
     private bool _hasCheckedSources;
 
-    /// <summary>Says which node a rollout must wait for; null if none.</summary>
-    public static async Task<string?> FindObstacleAsync(NodeServices node, ProgramStore store, RecipeVersion recipe)
+    /// <summary>Says why a rollout of this node's version must not run now; null if it may.</summary>
+    public static async Task<string?> FindObstacleAsync(
+        ClientContext context,
+        NodeServices node,
+        ProgramStore store,
+        RecipeVersion recipe
+    )
     {
+        if (await store.Recipes.IsStoppedAsync(recipe).ConfigureAwait(false))
+            return $"An operator has stopped the rollout of version {recipe.Version}.";
+        if (await context.Recipes.HasErrorsAsync(node, recipe.Name).ConfigureAwait(false))
+            return $"Version {recipe.Version} has errors, which the node's log shows.";
         IReadOnlyList<NodeRecipes> nodes = await store
             .Recipes.ListNodesAsync(node.Options.Membership.LeaseDuration, trustsLeases: node.Session.HasLease)
             .ConfigureAwait(false);
@@ -30,11 +39,13 @@ internal sealed class RecipeRollouts(ClientContext context, NodeServices node)
             if (!_hasCheckedSources)
                 await CheckSourcesAsync(store).ConfigureAwait(false);
             _hasCheckedSources = true;
-            foreach (
-                RecipeVersion due in await store.Recipes.FindDueAsync(context.Recipes.Versions).ConfigureAwait(false)
-            )
+            RecipeCatalog recipes = context.Recipes;
+            RecipeVersion[] all = await store
+                .Recipes.FindDueAsync(recipes.Versions, node.Clock.Now)
+                .ConfigureAwait(false);
+            foreach (RecipeVersion due in all)
             {
-                if (await FindObstacleAsync(node, store, due).ConfigureAwait(false) is null)
+                if (await FindObstacleAsync(context, node, store, due).ConfigureAwait(false) is null)
                     await store.Recipes.StartRolloutAsync(due, node.Clock.Now).ConfigureAwait(false);
             }
         }

@@ -4,12 +4,29 @@ using Iridium.Palladium.Errors;
 
 namespace Iridium.Actors.Operations;
 
+/// <summary>Why a tenant stays behind.</summary>
+/// <param name="Problem">In words for the tenant's users, and without any subject's data.</param>
+/// <param name="RetryAfter">Null if the same attempt would only fail again.</param>
+internal sealed record Setback(string Problem, TimeSpan? RetryAfter);
+
 /// <summary>
 /// Decides where a version comes from, when a rollout may run, and what a tenant is told. It is pure.
 /// </summary>
 internal static class RecipeRules
 {
     private const int MaxReasonLength = 1000;
+
+    /// <summary>A tenant can keep its own worker busy. The others of its step wait no longer than this.</summary>
+    private static readonly TimeSpan FirstTimeLimit = TimeSpan.FromSeconds(30);
+
+    /// <summary>Enough for a plan and a backtest that both use their whole budgets.</summary>
+    private static readonly TimeSpan LaterTimeLimit = TimeSpan.FromMinutes(2);
+
+    /// <summary>Long enough for the cluster to replace a lost node.</summary>
+    private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(30);
+
+    /// <summary>What fails twice, such as a full quota, usually waits for a person.</summary>
+    private static readonly TimeSpan LaterRetry = TimeSpan.FromHours(1);
 
     /// <summary>Records in a new version which version of a recipe it has, if any.</summary>
     /// <param name="installed">The version of the recipe that is being installed; null for any other deploy.</param>
@@ -40,12 +57,34 @@ internal static class RecipeRules
             ? $"Version {version} follows when its pause or canary ends."
             : $"The rollout of version {version} has not reached it yet.";
 
-    public static string ExplainRollback(int version) => $"The update to version {version} was rolled back.";
+    /// <summary>Returns what a rollout counts for an installation that needs no attempt now; otherwise null.</summary>
+    public static JobOutcomeStatus? OutcomeOf(Installation installation, int version, DateTimeOffset now)
+    {
+        if (installation.Offer >= version || installation.RetryAt > now)
+            return installation.HasProblem ? JobOutcomeStatus.Failed : JobOutcomeStatus.Succeeded;
+        return installation.IsPaused ? JobOutcomeStatus.Skipped : null;
+    }
 
-    /// <summary>
-    /// Says why an update has failed, in words for the tenant's users, and without any subject's data.
-    /// </summary>
-    public static string Explain(int version, Exception failure)
+    public static TimeSpan TimeLimitOf(Installation installation) =>
+        installation.RetryAt is null ? FirstTimeLimit : LaterTimeLimit;
+
+    public static Setback OfRollback(int version) => new($"The update to version {version} was rolled back.", null);
+
+    /// <summary>Only a verdict on the tenant's own values or history is final. Any other cause can pass.</summary>
+    public static Setback OfFailure(Installation installation, int version, Exception failure)
+    {
+        string problem = Explain(version, failure);
+        if (
+            failure
+            is DeploymentRejectedException { Plan: not null }
+                or DeploymentRejectedException { Reason: not null }
+        )
+            return new Setback(problem, null);
+        TimeSpan delay = installation.RetryAt is null ? FirstRetry : LaterRetry;
+        return new Setback($"{problem.TrimEnd('.')}. It will be tried again.", delay);
+    }
+
+    private static string Explain(int version, Exception failure)
     {
         string reason = failure switch
         {
@@ -53,8 +92,8 @@ internal static class RecipeRules
             DeploymentRejectedException { Reason: { } stated } => stated,
             InvalidScriptException { Errors: [var first, ..] } => $"{first.File}:{first.Line}: {first.Message}",
             OperationCanceledException or IridiumTimeoutException => "Trying it on recent events took too long.",
-            NodeUnavailableException => "It could not be tried.",
-            IridiumException or ArgumentException => failure.Message,
+            NodeUnavailableException => "A worker or a node was unavailable.",
+            IridiumException => failure.Message,
             _ => "An internal error occurred.",
         };
         return $"The update to version {version} was not applied. {Excerpt.Of(reason, MaxReasonLength)}";

@@ -2,7 +2,7 @@ using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Jobs;
 using Iridium.Actors.Node;
 using Iridium.Actors.Store;
-using Iridium.Actors.Tenants;
+using Iridium.Palladium;
 
 namespace Iridium.Actors.Operations;
 
@@ -23,12 +23,6 @@ internal sealed class RolloutStep(
 
     /// <summary>A cancellation or a change of the rate takes effect after this many tenants at most.</summary>
     private const int MaxTenants = 16;
-
-    /// <summary>After this many failed steps, a tenant whose worker or node keeps failing is left behind.</summary>
-    private const int MaxRepetitions = 3;
-
-    /// <summary>A tenant can keep its own worker busy. This bounds how long the others then wait.</summary>
-    private static readonly TimeSpan TimePerTenant = TimeSpan.FromMinutes(2);
 
     private readonly RecipeVersion _recipe = job.Recipe;
 
@@ -52,12 +46,12 @@ internal sealed class RolloutStep(
             )
             .ConfigureAwait(false);
         if (outcomes.Contains(null))
-            throw new NodeUnavailableException("A tenant's worker or node was unavailable.");
+            throw new NodeUnavailableException("This node has lost the store or its lease during a rollout.");
 
         int removed = job.Selected.Length - selected.Count;
         var counts = JobCounts.Of([.. outcomes, .. Enumerable.Repeat(JobOutcomeStatus.Skipped, removed)]);
         IReadOnlyList<Installation> due = await store
-            .Recipes.ListDueAsync(_recipe, job.After, Math.Min(step.MaxPrograms, MaxTenants))
+            .Recipes.ListDueAsync(_recipe, node.Clock.Now, job.After, Math.Min(step.MaxPrograms, MaxTenants))
             .ConfigureAwait(false);
         JobSelection? next = due is [.., var last] ? new([.. due.Select(one => one.TenantId)], last.Tenant) : null;
         await store.Jobs.RecordStepAsync(job, counts, next, node.Clock.Now).ConfigureAwait(false);
@@ -80,81 +74,65 @@ internal sealed class RolloutStep(
         if (own > _recipe.Version)
             return $"Version {own} has replaced version {_recipe.Version}.";
         return RecipeRules.FindObstacle(_recipe, [new NodeRecipes(node.Alias, context.Recipes.Versions)])
-            ?? await RecipeRollouts.FindObstacleAsync(node, store, _recipe).ConfigureAwait(false);
+            ?? await RecipeRollouts.FindObstacleAsync(context, node, store, _recipe).ConfigureAwait(false);
     }
 
     /// <returns>Null if the step must be repeated.</returns>
     private async Task<JobOutcomeStatus?> UpdateAsync(Installation installation)
     {
-        if (installation.Offer >= _recipe.Version)
-            return installation.HasProblem ? JobOutcomeStatus.Failed : JobOutcomeStatus.Succeeded;
-        if (installation.IsPaused)
-            return JobOutcomeStatus.Skipped;
-        string? problem;
-        using var patience = new CancellationTokenSource(TimePerTenant, context.Time);
+        if (RecipeRules.OutcomeOf(installation, _recipe.Version, node.Clock.Now) is { } known)
+            return known;
+        Setback setback;
+        using var patience = new CancellationTokenSource(RecipeRules.TimeLimitOf(installation), context.Time);
         try
         {
-            RequestAccount account = context.RequestsOf(installation.Tenant);
-            problem = await node
-                .Requests.RunInBackgroundAsync(
-                    account,
-                    () => DeployAsync(installation, patience.Token),
-                    default,
-                    patience.Token
-                )
-                .ConfigureAwait(false);
+            if (await FindWithdrawnAsync(installation).ConfigureAwait(false) is not { } withdrawn)
+            {
+                await DeployAsync(installation, patience.Token).ConfigureAwait(false);
+                return JobOutcomeStatus.Succeeded;
+            }
+            setback = RecipeRules.OfRollback(withdrawn);
         }
         catch (TenantSuspendedException)
         {
             return JobOutcomeStatus.Skipped;
         }
-        catch (Exception failure) when (IsOutage(failure))
+        catch (Exception failure) when (failure is StoreUnavailableException || !node.Session.HasLease)
         {
             return null;
         }
         catch (Exception failure)
         {
-            if (
-                failure
-                is not (
-                    IridiumException
-                    or Palladium.InvalidScriptException
-                    or ArgumentException
-                    or OperationCanceledException
-                )
-            )
+            if (failure is not (IridiumException or InvalidScriptException or OperationCanceledException))
                 node.Logger.OperationFailed(failure, $"Updating {_recipe.Name} of tenant {installation.Tenant}");
-            problem = RecipeRules.Explain(_recipe.Version, failure);
+            setback = RecipeRules.OfFailure(installation, _recipe.Version, failure);
         }
-        if (problem is null)
-            return JobOutcomeStatus.Succeeded;
-        if (await store.Recipes.HoldBackAsync(_recipe, installation, problem).ConfigureAwait(false))
+        DateTimeOffset? retryAt = node.Clock.Now + setback.RetryAfter;
+        if (await store.Recipes.HoldBackAsync(_recipe, installation, setback.Problem, retryAt).ConfigureAwait(false))
             return JobOutcomeStatus.Failed;
         // Either the tenant has changed the deployment meanwhile, or the failure came after the version was stored.
-        var now = await store.Recipes.ReadAsync(_recipe.Name, [installation.TenantId]).ConfigureAwait(false);
-        return now is [var stored] && stored.Offer >= _recipe.Version
-            ? await UpdateAsync(stored).ConfigureAwait(false)
-            : JobOutcomeStatus.Skipped;
+        var stored = await store.Recipes.ReadAsync(_recipe.Name, [installation.TenantId]).ConfigureAwait(false);
+        return stored.Select(one => RecipeRules.OutcomeOf(one, _recipe.Version, node.Clock.Now)).SingleOrDefault()
+            ?? JobOutcomeStatus.Skipped;
     }
 
-    /// <summary>Whether a failure says nothing about the tenant. Its next attempt may run on another node.</summary>
-    private bool IsOutage(Exception failure) =>
-        failure is StoreUnavailableException or { InnerException: StoreUnavailableException }
-        || !node.Session.HasLease
-        || (failure is NodeUnavailableException or IridiumTimeoutException && step.Failures < MaxRepetitions);
-
-    /// <returns>Why the tenant stays behind; null if it has the version now.</returns>
-    private async Task<string?> DeployAsync(Installation installation, CancellationToken cancellationToken)
+    /// <summary>Returns the version that the tenant has rolled back, if that is this one or a later one.</summary>
+    private async Task<int?> FindWithdrawnAsync(Installation installation)
     {
         Template current = await node
             .Catalog.GetTemplateAsync(installation.Tenant, installation.Template.Hex)
             .ConfigureAwait(false);
-        if (current.WithdrawnRecipeVersion >= _recipe.Version)
-            return RecipeRules.ExplainRollback(current.WithdrawnRecipeVersion);
+        return current.WithdrawnRecipeVersion >= _recipe.Version ? current.WithdrawnRecipeVersion : null;
+    }
+
+    private Task<Deployment> DeployAsync(Installation installation, CancellationToken cancellationToken)
+    {
         var options = new DeployOptions { ExpectedVersion = installation.Version, HidesEvents = true };
-        await new IridiumRecipes(installation.Tenant, context)
-            .DeployAsync(context.Recipes.Get(_recipe.Name), options, cancellationToken)
-            .ConfigureAwait(false);
-        return null;
+        var recipes = new IridiumRecipes(installation.Tenant, context);
+        return node.Requests.RunInBackgroundAsync(
+            context.RequestsOf(installation.Tenant),
+            () => recipes.DeployAsync(context.Recipes.Get(_recipe.Name), options, cancellationToken),
+            cancellationToken: cancellationToken
+        );
     }
 }

@@ -230,7 +230,7 @@ internal sealed class LeaseTable(SqlDatabase database)
                 (id, alias, address, uid, iridium_version, host_functions, recipes, registered_at, renewed_at,
                     is_revoked)
             VALUES ({node.Id}, {node.Alias}, {node.Member.Address}, NULLIF({node.Member.Uid}, 0), {Release},
-                {string.Join(' ', node.HostFunctions)}, {string.Join('/', Recipes)}, {Db.Now}, {Db.Now}, TRUE)
+                {string.Join(' ', node.HostFunctions)}, {RecipeVersion.Format(Recipes)}, {Db.Now}, {Db.Now}, TRUE)
             ON CONFLICT (id) DO NOTHING
             """
         );

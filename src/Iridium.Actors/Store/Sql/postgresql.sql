@@ -17,6 +17,7 @@ CREATE TABLE iridium_store (
     generation BIGINT NOT NULL,             -- Changes when a node finds that the store has gone back in time.
     link_key BYTEA,                         -- Seals the links of all tenants.
     has_health_handler BOOLEAN NOT NULL DEFAULT FALSE, -- Whether any node has ever had one.
+    stopped_recipes TEXT NOT NULL DEFAULT '', -- The cancelled rollouts, in the form of iridium_node.recipes.
     PRIMARY KEY (id)
 );
 INSERT INTO iridium_store (id, schema_version, oldest_level, revision, generation)
@@ -232,8 +233,9 @@ CREATE TABLE iridium_deployment (
     schedules TEXT,                         -- In the latest version: how far each schedule has come, as JSON.
     occurs_at TIMESTAMPTZ,                  -- When to try them next, on the programs' clock; null during a pause.
     recipe_offer BIGINT,                    -- In the latest version of a recipe's deployment: the recipe's version
-                                            -- that it has, or that a rollout has failed to give it.
-    recipe_problem BYTEA,                   -- Why that rollout has failed.
+                                            -- that it has, or that it has rejected.
+    recipe_problem BYTEA,                   -- Why the latest update has failed.
+    recipe_retry_at TIMESTAMPTZ,            -- When to try that again, unless it was rejected.
     PRIMARY KEY (tenant, name, version)
 );
 -- The tenants that have an earlier version of a recipe.

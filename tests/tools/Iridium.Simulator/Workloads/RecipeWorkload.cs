@@ -67,14 +67,14 @@ internal sealed class RecipeWorkload(Simulation world, Clients clients) : Worklo
         // A rewind can take back the edit or the end of the pause.
         if (World.Store.MayHaveLost(_began))
             return;
-        const string Due = "SELECT COUNT(*) FROM iridium_deployment WHERE recipe_offer = 1";
+        const string Due = "SELECT COUNT(*) FROM iridium_deployment WHERE recipe_offer = 1 AND recipe_retry_at IS NULL";
         await World.UntilAsync("the recipe is rolled out", () => World.Store.Read(Due) == 0);
         foreach (string tenant in Followers)
         {
             Deployment deployment = await ReadAsync(tenant);
-            // Faults that end its worker again and again leave a tenant behind, which is then told.
+            // After a fault of its worker or its node, a tenant is told, and waits for a later attempt.
             bool isExcused =
-                deployment.RecipeProblem?.EndsWith("It could not be tried.", StringComparison.Ordinal) == true;
+                deployment.RecipeProblem?.EndsWith("It will be tried again.", StringComparison.Ordinal) == true;
             bool hasFollowed = deployment is { RecipeVersion: 2, Version: 2, RecipeProblem: null };
             World.Log.Check(
                 isExcused || (hasFollowed && deployment.Settings[0].Value.GetString() == "warm"),
