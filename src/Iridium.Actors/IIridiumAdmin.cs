@@ -222,7 +222,10 @@ public interface IIridiumAdmin : IIridiumClient
     /// </summary>
     /// <param name="run">Its <see cref="RunDescription.Number"/>. A retry continues the list of the failed run.</param>
     /// <param name="cancellationToken">Cancels the replay.</param>
-    /// <returns>An empty list if the run has not started, or if its history is no longer kept.</returns>
+    /// <returns>
+    /// At most 200 calls and waits. The output includes what other runs of its instance printed while it waited. The
+    /// list is empty if the run has not started, or if it is too far back in its instance's history.
+    /// </returns>
     /// <exception cref="CallNotFoundException">There is no such run.</exception>
     Task<IReadOnlyList<RunStep>> ListRunStepsAsync(long run, CancellationToken cancellationToken = default);
 

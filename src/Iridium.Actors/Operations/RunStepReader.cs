@@ -9,9 +9,11 @@ internal sealed class RunStepReader(IridiumClient client)
     /// <summary>How far back the timeline is searched. An instance that many runs share can have a long one.</summary>
     private const int MaxEntries = 5000;
 
-    /// <summary>Bounds the list of a run that makes its calls in a loop, and its output, in characters.</summary>
-    private const int MaxSteps = 200,
-        MaxOutput = 4000;
+    /// <summary>Bounds the list of a run that makes its calls in a loop.</summary>
+    public const int MaxSteps = 200;
+
+    /// <summary>In characters.</summary>
+    private const int MaxOutput = 4000;
 
     /// <inheritdoc cref="IIridiumAdmin.ListRunStepsAsync"/>
     public async Task<IReadOnlyList<RunStep>> ReadAsync(long number, CancellationToken cancellationToken)

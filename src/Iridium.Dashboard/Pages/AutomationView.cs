@@ -131,9 +131,11 @@ internal sealed record AutomationView(
     public string? CountOf(string name, RunStatus status)
     {
         long count = Open.FirstOrDefault(one => one.Deployment == name && one.Status == status)?.Count ?? 0;
-        bool isPartial = Open.Where(one => one.Status == status).Sum(one => one.Count) >= RunTable.MaxCounted;
-        return count == 0 ? null : $"{(isPartial ? "At least " : "")}{Count(count, "run")}";
+        return count == 0 ? null : $"{(IsPartial(status) ? "At least " : "")}{Count(count, "run")}";
     }
+
+    private bool IsPartial(RunStatus status) =>
+        Open.Where(one => one.Status == status).Sum(one => one.Count) >= RunTable.MaxCounted;
 
     private Html Waiting(string name) => Each([RunStatus.Waiting, RunStatus.Queued], status =>
         {
@@ -144,10 +146,9 @@ internal sealed record AutomationView(
     private async Task<Html> FailuresAsync(Deployment automation)
     {
         string name = automation.Name;
-        if (
-            CountOf(name, RunStatus.Failed) is not { } count
-            || await FindLatestAsync(name, RunStatus.Failed) is not { } latest
-        )
+        // The newer failures of another automation can fill the count, and must not make this one look healthy.
+        string? count = CountOf(name, RunStatus.Failed) ?? (IsPartial(RunStatus.Failed) ? "At least 1 run" : null);
+        if (count is null || await FindLatestAsync(name, RunStatus.Failed) is not { } latest)
             return None;
         string list = Visit.Link("activity", ("automation", name), ("status", RunStatus.Failed));
         bool isOlder = automation.Version > 1 && automation.DeployedAt > latest.Run.EndedAt;

@@ -1,3 +1,4 @@
+using Iridium.Actors.Store;
 using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
@@ -44,9 +45,20 @@ internal static class RepairActions
                 !preview.Trials.IsEmpty,
                 Notice($"<strong>Tried on copies, none fails again.</strong> Nothing was changed or sent.", "good")
             );
+        IReadOnlyList<OpenRuns> open = await visit.Client.Runs.CountOpenAsync(visit.Cancellation);
+        long failed = open.Where(one => one.Deployment == visit.Name && one.Status == RunStatus.Failed)
+            .Sum(one => one.Count);
+        long left = failed - preview.Count;
+        Html rest = When(
+            left > 0,
+            $"""
+            <p>{Count(left, "run stays", "runs stay")} failed, because only the latest run of a subject can continue.
+              To start the others anew, use <b>Missed events</b>.</p>
+            """
+        );
         Html text = $"""
             <p>Each continues at the step that failed, with the current code.
-              What it has already done is not repeated.</p>
+              What it has already done is not repeated.</p>{rest}
             {verdict}
             """;
         // Each preview has its own key, so a second click starts no second job.

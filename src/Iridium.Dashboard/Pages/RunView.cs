@@ -83,7 +83,7 @@ internal static class RunView
             return $"""<p class="muted">What it did cannot be shown. Contact support.</p>""";
         }
         if (steps.Count == 0)
-            return $"""<p class="muted">The record of what it did is no longer kept.</p>""";
+            return $"""<p class="muted">This run is too old to show what it did.</p>""";
         // The run's own row says what it waits for.
         Html calls = Each(
             steps.Where(step =>
@@ -92,16 +92,27 @@ internal static class RunView
             step => Step(visit, step)
         );
         RunStep[] lines = [.. steps.Where(step => step.Kind == RunStepKind.Line)];
-        bool didNothing = run.Run.Status == RunStatus.Succeeded && steps.All(step => step.Kind != RunStepKind.Effect);
+        bool isCut =
+            steps.Count(step => step.Kind is not (RunStepKind.Line or RunStepKind.Output)) >= RunStepReader.MaxSteps;
+        bool didNothing =
+            run.Run.Status == RunStatus.Succeeded && !isCut && steps.All(step => step.Kind != RunStepKind.Effect);
+        bool mayShareOutput =
+            !EventNames.IsOwnName(run.Program)
+            && steps.Any(step => step.Kind == RunStepKind.Wait)
+            && steps.Any(step => step.Kind == RunStepKind.Output);
+        Html notes = $"""
+            {When(isCut, $"<p>Only its first {RunStepReader.MaxSteps} steps are shown.</p>")}
+            {When(mayShareOutput, $"<p>Other runs of this subject may have printed some of this while it waited.</p>")}
+            """;
         Html source = Each(lines, line => $"""
                 <div class="line"><span class="number" title="{line.Location}">{line.Location!.Line}</span>
                   <code>{line.Text}</code></div>
                 """);
         string which = lines.Length < ProgramHistory.MaxLines ? "The lines" : $"The first {lines.Length} lines";
         return $"""
-            <ul>{calls}</ul>
+            <ul>{calls}</ul><div class="muted">{notes}</div>
             <details class="lines" {(didNothing ? "open" : "")}>
-              <summary>{When(didNothing, $"It changed and sent nothing. ")}{which} that it took</summary>
+              <summary>{When(didNothing, $"It sent nothing. ")}{which} that it took</summary>
               <div class="source" data-python tabindex="0">{source}</div></details>
             """;
     }

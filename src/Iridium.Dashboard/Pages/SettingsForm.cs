@@ -57,6 +57,8 @@ internal static class SettingsForm
             DeploymentSetting setting in settings.Where(one => visit.Context.Request.Form.ContainsKey(NameOf(one)))
         )
         {
+            if (IsUntouchedList(visit, setting))
+                continue;
             JsonElement value = JsonSerializer.SerializeToElement(Parse(visit, setting));
             if (!JsonElement.DeepEquals(value, setting.Value))
                 changed[setting.Name] = JsonElement.DeepEquals(value, setting.Default) ? null : value;
@@ -115,6 +117,11 @@ internal static class SettingsForm
             );
         }
     }
+
+    /// <summary>Reading the lines trims them, so saving any other field would change an item such as "Re: ".</summary>
+    private static bool IsUntouchedList(Visit visit, DeploymentSetting setting) =>
+        setting is { IsList: true, Choices.IsEmpty: true }
+        && visit.Field(NameOf(setting)).ReplaceLineEndings("\n") == LinesOf(setting.Value).ReplaceLineEndings("\n");
 
     private static string NameOf(DeploymentSetting setting) => $"setting:{setting.Name}";
 

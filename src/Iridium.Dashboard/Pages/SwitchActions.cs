@@ -33,19 +33,21 @@ internal static class SwitchActions
         Deployment automation = await AutomationsPage.FindAsync(visit);
         (string name, DeploymentState state) = (automation.Name, automation.State);
         long waiting = await visit.Client.GetDeploymentHandle(name).CountUnfinishedRunsAsync(visit.Cancellation);
+        bool hasWork = waiting > 0 || await MayHaveTimersAsync(visit, name);
         string runs = Count(waiting, "run");
         string subject = waiting == 0 ? "No run is" : Count(waiting, "run is", "runs are");
         Html count = $"<p><strong>{subject} waiting.</strong></p>";
         Html turnOff = Offer(
             Disabled,
             waiting == 0 ? "Turn off" : $"Turn off and cancel {runs}",
-            waiting == 0 && state == Active ? "primary" : "danger"
+            !hasWork && state == Active ? "primary" : "danger"
         );
         Html aboutOff = When(
             !turnOff.IsEmpty,
             $"""
             <p><b>Turning it off</b> {When(waiting > 0, $"cancels {runs} for good, and")} makes it ignore new events.
-              It forgets its variables, and its failed runs are dismissed. Its code, settings and activity stay.</p>
+              It forgets its variables and timers, and its failed runs are dismissed.
+              Its code, settings and activity stay.</p>
             """
         );
         if (state != Active)
@@ -57,10 +59,10 @@ internal static class SwitchActions
             );
             return Question($"Resume {name}?", $"{count}{aboutResume}{aboutOff}", $"{turnOff}{resume}");
         }
-        Html pause = waiting > 0 || turnOff.IsEmpty ? Offer(Paused, "Pause", "primary") : None;
+        Html pause = hasWork || turnOff.IsEmpty ? Offer(Paused, "Pause", "primary") : None;
         Html aboutPause = When(
             !pause.IsEmpty,
-            $"<p><b>A pause</b> loses nothing. Waiting runs and new events are held until you resume it.</p>"
+            $"<p><b>A pause</b> loses nothing. Runs, timers and new events are held until you resume it.</p>"
         );
         return Question(
             $"{(pause.IsEmpty ? "Turn off" : "Stop")} {name}?",
@@ -93,6 +95,17 @@ internal static class SwitchActions
             IridiumRoles role = IridiumAuthorization.RoleFor(current, next);
             visit.Require(role, $"This needs the role {role.ToString().ToLowerInvariant()}.");
         }
+    }
+
+    /// <summary>A timer has no run until it fires, so the count of waiting runs misses it.</summary>
+    private static async Task<bool> MayHaveTimersAsync(Visit visit, string name)
+    {
+        const int MaxExamined = 100;
+        List<ProgramDescription> instances = await visit
+            .Client.ListProgramsAsync(new ProgramQuery { Deployment = name, IsAlive = true }, visit.Cancellation)
+            .Take(MaxExamined)
+            .ToListAsync(visit.Cancellation);
+        return instances.Count == MaxExamined || instances.Any(instance => instance.NextWakeUp is not null);
     }
 
     private static string LinkTo(Visit visit, string name, DeploymentState state) =>

@@ -52,7 +52,7 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
             await ReadAsync("invoice-7")
         );
         Assert.Matches(
-            "No automation handles this event.* changed and sent nothing.* 18 if event.data.amount < MINIMUM: 19 return $",
+            "No automation handles this event.* It sent nothing.* 18 if event.data.amount < MINIMUM: 19 return $",
             await ReadAsync("invoice-8")
         );
         Assert.Contains("Printed Booked invoice-9", await ReadAsync("invoice-9"));
@@ -465,6 +465,71 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
             (await http.PostAsync("settings?name=all&version=1", Form(("setting:COUNT", "2")))).StatusCode
         );
     }
+
+    [Fact]
+    public async Task The_switch_offers_a_pause_if_only_a_timer_waits()
+    {
+        const string Source = """
+            from iridium import on, send
+            @on("invoice.created")
+            def plan(event): send(remind, after=604800)
+            def remind(): pass
+            """;
+        IridiumClient client = host.Application.Acme.ForTenant("timed");
+        using HttpClient http = await host.LogInAsync("timed");
+        await client.DeployAsync("later", new ProgramSource(Source, "later.py"));
+        await PublishAsync(client, "invoice.created", 1);
+        await UntilAsync(client, RunStatus.Succeeded, 1);
+
+        Assert.Matches(
+            "A pause loses nothing.* forgets its variables and timers",
+            await PostAsync(http, "try-switch?name=later")
+        );
+    }
+
+    [Fact]
+    public async Task Saving_one_setting_keeps_a_list_that_its_field_cannot_express()
+    {
+        const string Source = """
+            from iridium import setting
+            PREFIXES = setting(["Re: ", "", "Fwd: "], "Prefixes")
+            DAYS = setting(7, "Days")
+            """;
+        IridiumClient client = host.Application.Acme.ForTenant("spaces");
+        using HttpClient http = await host.LogInAsync("spaces");
+        await client.DeployAsync("mail", new ProgramSource(Source, "mail.py"));
+
+        await PostAsync(
+            http,
+            "settings?name=mail&version=1",
+            ("setting:PREFIXES", "Re: \r\n\r\nFwd: "),
+            ("setting:DAYS", "3")
+        );
+
+        Deployment saved = (await client.GetDeploymentAsync("mail"))!;
+        Assert.Equal(["""["Re: ","","Fwd: "]""", "3"], saved.Settings.Select(one => one.Value.GetRawText()));
+    }
+
+    [Fact]
+    public async Task Retrying_all_says_how_many_failed_runs_it_leaves()
+    {
+        const string Source = """
+            from iridium import on
+            @on("invoice.*", per="subject")
+            def fail(event): 1 / 0
+            """;
+        IridiumClient client = host.Application.Acme.ForTenant("twice");
+        using HttpClient http = await host.LogInAsync("twice");
+        await client.DeployAsync("broken", new ProgramSource(Source, "broken.py"));
+        await PublishAsync(client, "invoice.created", 1);
+        await PublishAsync(client, "invoice.paid", 1);
+        await UntilAsync(client, RunStatus.Failed, 2);
+
+        Assert.Matches("1 run stays failed.* Retry 1 run", await PostAsync(http, "try-repair?name=broken"));
+    }
+
+    private static async Task<string> PostAsync(HttpClient http, string path, params (string, string)[] fields) =>
+        TextOf(await (await http.PostAsync(path, Form(fields))).Content.ReadAsStringAsync());
 
     private static FormUrlEncodedContent Form(params (string Name, string Value)[] fields) =>
         new(fields.Select(field => KeyValuePair.Create(field.Name, field.Value)));
