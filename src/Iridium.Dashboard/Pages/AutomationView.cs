@@ -54,6 +54,7 @@ internal sealed record AutomationView(
             <section class="card automation" data-path="{name}" aria-label="{TitleOf(automation)}">
               <header>{SwitchActions.Render(Visit, automation)}<h2>{heading} {state} {origin}</h2><div class="row">
                 {(hasSettings ? LinkButton(page, "Settings", "small") : None)}
+                {When(!isListed && automation.Recipe is null, RecipeButton(automation, "Use the recipe…"))}
                 {LinkButton(Visit.Link("activity", ("automation", name)), "Activity", "small")}
                 {LinkButton(Visit.Link("editor", ("name", name)), edit, "small")}</div></header>
               {When(about is [_, ..], $"<p>{about}</p>")}<dl class="facts">{facts}</dl><div>{settings}</div>
@@ -176,6 +177,12 @@ internal sealed record AutomationView(
                     """
         );
 
+    private Html RecipeButton(Deployment automation, string text) =>
+        When(
+            Visit.Can(IridiumRoles.Deploy) && Recipes.Any(recipe => recipe.Name == automation.Name),
+            LinkButton(Visit.Link("recipe", ("name", automation.Name)), text, "small")
+        );
+
     private Html Lag(Deployment automation) =>
         When(
             automation.RecipeProblem is not null,
@@ -183,6 +190,7 @@ internal sealed record AutomationView(
                 $"""
                 <strong>The recipe's latest update is not installed.</strong>
                   {Visit.Wording.OfService(automation.RecipeProblem)}
+                  {RecipeButton(automation, "Update…")}
                 """,
                 "warn"
             )

@@ -84,11 +84,11 @@ internal static class PlanView
         {
             { Rejected: > 0 } => Notice("bad", rejected, "Change the code, or add a migration."),
             { NewlyFailingCalls: > 0 } => Notice("bad", $"Version {version} breaks calls.", "Correct the code."),
-            { Backtest.NewlyFailingRuns: > 0 } => Notice(
-                "bad",
-                $"Version {version} fails on recent events.",
-                "Correct the code."
-            ),
+            // The replayed calls are only those of living instances, so their counts would contradict the backtest's.
+            { Backtest.NewlyFailingRuns: > 0 and var failing } => $"""
+                <div class="notice bad"><strong>Version {version} fails on recent events.</strong>
+                  {Count(failing, "run")} would newly fail. Correct the code.</div>
+                """,
             { HasFailures: true } => Notice("bad", $"Version {version} uses an undefined name.", "Correct the code."),
             { Untried: > 0 } => Notice("warn", $"The plan is incomplete.", incomplete),
             { Backtest.Draft.Failed: > 0 } => Notice(

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
@@ -33,11 +34,19 @@ internal static class RecipePage
     public static async Task<Html> RenderAsync(Visit visit)
     {
         Recipe recipe = await FindAsync(visit);
-        string install = visit.Link("install", ("name", recipe.Name));
+        Deployment? current = await visit.Client.GetDeploymentAsync(recipe.Name, visit.Cancellation);
+        string install = visit.Link("install", ("name", recipe.Name), ("version", current?.Version));
+        (string effect, string action) = current switch
+        {
+            null => ("It handles what happens from now on. You can change it or turn it off at any time.", "Turn on"),
+            { Recipe: null } => ("This replaces your own code, which a rollback can bring back.", "Use the recipe"),
+            _ => ("This installs the recipe's latest update with these settings.", "Update"),
+        };
+        IEnumerable<DeploymentSetting> settings = recipe.Settings.Select(one => WithValueOf(current, one));
         Html form = $"""
-            <form class="call settings" method="post" action="{install}">{SettingsForm.Fields(recipe.Settings)}
-              <p class="muted">It handles what happens from now on. You can change it or turn it off at any time.</p>
-              <button class="primary">Turn on</button>{LinkButton(visit.Link("automations"), "Cancel")}
+            <form class="call settings" method="post" action="{install}">{SettingsForm.Fields(settings)}
+              <p class="muted">{effect}</p>
+              <button class="primary">{action}</button>{LinkButton(visit.Link("automations"), "Cancel")}
               <div class="reply" aria-live="polite"></div></form>
             """;
         Html facts = $"""<dl class="facts">{Fact("Runs", AutomationView.Triggers(recipe.Triggers))}</dl>""";
@@ -52,18 +61,33 @@ internal static class RecipePage
     public static async Task<Html> InstallAsync(Visit visit)
     {
         Recipe recipe = await FindAsync(visit);
-        if (await visit.Client.GetDeploymentAsync(recipe.Name, visit.Cancellation) is { Recipe: null })
+        DeployOptions options = DraftActions.OptionsOf(visit) with { Note = null };
+        Deployment? current = await visit.Client.GetDeploymentAsync(recipe.Name, visit.Cancellation);
+        if (current is { Recipe: null } && options.ExpectedVersion is null or 0)
             throw new DeploymentRejectedException(
                 $"You have your own automation '{recipe.Name}', which this would replace. Nothing was changed."
             );
-        DeployOptions options = DraftActions.OptionsOf(visit) with
-        {
-            Settings = SettingsForm.Read(visit, recipe.Settings),
-            Note = null,
-        };
+        // The form has shown every value, so none may carry over from the current version unseen.
+        Dictionary<string, object?> values = SettingsForm.Read(visit, recipe.Settings);
+        foreach (DeploymentSetting setting in recipe.Settings)
+            values.TryAdd(setting.Name, null);
+        options = options with { Settings = values };
         await visit.Client.InstallRecipeAsync(recipe.Name, options, visit.Cancellation);
         visit.SetLocation(visit.Link("automations"));
         return None;
+    }
+
+    /// <summary>Returns a recipe's setting with the value that an automation has for it, if that still fits.</summary>
+    private static DeploymentSetting WithValueOf(Deployment? current, DeploymentSetting setting)
+    {
+        DeploymentSetting? own = current?.Settings.FirstOrDefault(one => one.Name == setting.Name);
+        if (own is null || (own.Type, own.IsList) != (setting.Type, setting.IsList))
+            return setting;
+        JsonElement[] items = own.IsList ? [.. own.Value.EnumerateArray()] : [own.Value];
+        bool fits =
+            setting.Choices.IsEmpty
+            || items.All(item => setting.Choices.Any(choice => JsonElement.DeepEquals(choice, item)));
+        return fits ? setting with { Value = own.Value } : setting;
     }
 
     private static async Task<Recipe> FindAsync(Visit visit) =>

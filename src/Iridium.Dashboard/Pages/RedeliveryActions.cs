@@ -21,7 +21,9 @@ internal static class RedeliveryActions
               <label class="grow">Events of <select name="since"><option value="24h">the last 24 hours</option>
                 <option value="7d">the last 7 days</option>
                   <option value="30d">the last 30 days</option></select></label>
-              <button>Deliver…</button></form>
+              <button>Deliver…</button>
+              <label class="check"><input type="checkbox" name="again" value="true">Also start failed runs anew</label>
+            </form>
             """;
         return Card("Missed events", form);
     }
@@ -62,15 +64,17 @@ internal static class RedeliveryActions
             Notice($"It has already handled later events of {names}, so these would arrive out of order.", "warn")
         );
         Html about = When(options.Subject is not null, $" about {Invisible.Escape(options.Subject!)}");
+        Html repeats = When(options.Again, Notice($"A failed run repeats what it had already done.", "warn"));
         Html text = $"""
-            <p>{visit.Name} has missed {count}{about}.
-              It will run as if they were new, with real effects.</p>{order}{start}
+            <p>{visit.Name} has missed {When(options.Again, $"or failed on ")}{count}{about}.
+              It will run as if they were new, with real effects.</p>{repeats}{order}{start}
             """;
         // The time is fixed here, so that what is delivered is what was counted.
         string link = visit.Link(
             "redeliver",
             ("name", visit.Name),
             ("subject", options.Subject),
+            ("again", options.Again ? "true" : null),
             ("since", options.Since?.UtcDateTime.ToString("O"))
         );
         return Question("Deliver the missed events?", text, Button(link, $"Deliver {count}", style: "primary"));
@@ -88,5 +92,10 @@ internal static class RedeliveryActions
         visit.Can(IridiumRoles.Operate) && automation.State != DeploymentState.Disabled;
 
     private static RedeliveryOptions OptionsOf(Visit visit, string? since) =>
-        new() { Subject = visit.Text("subject"), Since = since is null ? null : Period.Parse(since).Since };
+        new()
+        {
+            Subject = visit.Text("subject"),
+            Since = since is null ? null : Period.Parse(since).Since,
+            Again = (visit.Text("again") ?? visit.Field("again")) == "true",
+        };
 }

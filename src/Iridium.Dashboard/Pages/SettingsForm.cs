@@ -145,7 +145,7 @@ internal static class SettingsForm
         (string name, string label, JsonElement value) = (NameOf(setting), LabelOf(setting), setting.Value);
         Html standard = When(
             !JsonElement.DeepEquals(value, setting.Default),
-            $"<small>The default is {TextOf(setting.Default)}.</small>"
+            $"<small>The default is {($"{setting.Default}" is "" or "[]" ? "empty" : TextOf(setting.Default))}.</small>"
         );
         // A browser sends nothing for an empty check box, which would look like a field that is missing.
         Html marker = $"""<input type="hidden" name="{name}" value="">""";

@@ -286,6 +286,16 @@ public sealed class RecipeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_check_at_the_top_level_limits_a_setting()
+    {
+        TestNode node = await StartAsync(1, $"{First}\nassert 1 <= DAYS <= 90");
+
+        await Assert.ThrowsAsync<DeploymentRejectedException>(() => InstallAsync(node, "a", days: -1));
+        await InstallAsync(node, "a", days: 90);
+        await Assert.ThrowsAsync<DeploymentRejectedException>(() => InstallAsync(node, "a", days: 91));
+    }
+
+    [Fact]
     public async Task A_tenant_that_is_deleted_during_its_update_stays_deleted()
     {
         TestNode node = await StartAsync(1, First);

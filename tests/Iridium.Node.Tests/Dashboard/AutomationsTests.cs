@@ -526,6 +526,52 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
         await UntilAsync(client, RunStatus.Failed, 2);
 
         Assert.Matches("1 run stays failed.* Retry 1 run", await PostAsync(http, "try-repair?name=broken"));
+        Assert.Contains("Nothing to deliver", await PostAsync(http, "try-redeliver?name=broken", ("since", "24h")));
+        using HttpResponseMessage anew = await http.PostAsync(
+            "try-redeliver?name=broken",
+            Form(("since", "24h"), ("again", "true"))
+        );
+        string question = await anew.Content.ReadAsStringAsync();
+        Assert.Matches("repeats what it had already done.* Deliver 2 events", TextOf(question));
+        await PostAsync(
+            http,
+            AddressesIn(question, "action").Single(link => link.StartsWith("redeliver?", StringComparison.Ordinal))
+        );
+        await UntilAsync(client, RunStatus.Retried, 2);
+    }
+
+    [Fact]
+    public async Task A_customer_who_has_edited_a_recipe_twice_returns_to_it_with_the_settings()
+    {
+        IridiumClient client = host.Application.Acme.ForTenant("prodigal");
+        using HttpClient http = await host.LogInAsync("prodigal");
+        Recipe recipe = (await client.ListRecipesAsync()).First(one =>
+            one.Settings.Any(setting => setting.Type == "int")
+        );
+        string days = recipe.Settings.First(setting => setting.Type == "int").Name;
+        await client.InstallRecipeAsync(
+            recipe.Name,
+            new() { Settings = new Dictionary<string, object?> { [days] = 23 } }
+        );
+        ProgramSource source = (await client.GetDeploymentHandle(recipe.Name).GetSourceAsync())!;
+        foreach (string edit in (string[])["\n# One", "\n# Two"])
+            await client.DeployAsync(recipe.Name, source with { Text = source.Text + edit });
+
+        string page = await http.GetStringAsync($"automation?name={recipe.Name}");
+        string form = await http.GetStringAsync(
+            AddressesIn(page, "href").Single(link => link.StartsWith("recipe?", StringComparison.Ordinal))
+        );
+        string install = AddressesIn(form, "action")
+            .Single(link => link.StartsWith("install?", StringComparison.Ordinal));
+        Assert.Contains("value=\"23\"", form);
+        Assert.Contains("your own automation", await PostAsync(http, $"install?name={recipe.Name}"));
+        await PostAsync(http, install, ($"setting:{days}", "23"));
+
+        Deployment restored = (await client.GetDeploymentAsync(recipe.Name))!;
+        Assert.Equal(
+            (recipe.Name, 23),
+            (restored.Recipe, restored.Settings.Single(one => one.Name == days).Value.GetInt32())
+        );
     }
 
     private static async Task<string> PostAsync(HttpClient http, string path, params (string, string)[] fields) =>

@@ -93,7 +93,7 @@ internal sealed class IridiumRecipes(string tenant, ClientContext context)
     )
     {
         (string name, int version) = recipe.Id;
-        options = options with { RecipeVersion = version, Note = options.Note ?? $"Version {version} of the recipe" };
+        options = options with { RecipeVersion = version, Note = options.Note ?? "From the recipe" };
         return _client.DeployAsync(name, recipe.Source, options, cancellationToken);
     }
 }
