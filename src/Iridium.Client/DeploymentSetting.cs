@@ -28,8 +28,8 @@ public sealed record DeploymentSetting
     public ImmutableArray<JsonElement> Choices { get; init; } = [];
 
     /// <summary>The value that the source gives it.</summary>
-    public required JsonElement Default { get; init; }
+    public required JsonElement DefaultValue { get; init; }
 
-    /// <summary>The value that has been chosen, or else <see cref="Default"/>.</summary>
+    /// <summary>The value that has been chosen, or else <see cref="DefaultValue"/>.</summary>
     public required JsonElement Value { get; init; }
 }

@@ -20,7 +20,7 @@ internal static class DeploymentSettings
                 Type = setting.Type,
                 IsList = setting.IsList,
                 Choices = [.. setting.Choices.Select(choice => JsonElement.Parse(choice))],
-                Default = JsonElement.Parse(setting.Default),
+                DefaultValue = JsonElement.Parse(setting.Default),
                 Value = JsonElement.Parse(setting.Value),
             },
         ];

@@ -61,7 +61,7 @@ internal static class SettingsForm
                 continue;
             JsonElement value = JsonSerializer.SerializeToElement(Parse(visit, setting));
             if (!JsonElement.DeepEquals(value, setting.Value))
-                changed[setting.Name] = JsonElement.DeepEquals(value, setting.Default) ? null : value;
+                changed[setting.Name] = JsonElement.DeepEquals(value, setting.DefaultValue) ? null : value;
         }
         return changed;
     }
@@ -143,9 +143,10 @@ internal static class SettingsForm
     private static Html Field(DeploymentSetting setting)
     {
         (string name, string label, JsonElement value) = (NameOf(setting), LabelOf(setting), setting.Value);
+        string fallback = $"{setting.DefaultValue}" is "" or "[]" ? "empty" : TextOf(setting.DefaultValue);
         Html standard = When(
-            !JsonElement.DeepEquals(value, setting.Default),
-            $"<small>The default is {($"{setting.Default}" is "" or "[]" ? "empty" : TextOf(setting.Default))}.</small>"
+            !JsonElement.DeepEquals(value, setting.DefaultValue),
+            $"<small>The default is {fallback}.</small>"
         );
         // A browser sends nothing for an empty check box, which would look like a field that is missing.
         Html marker = $"""<input type="hidden" name="{name}" value="">""";

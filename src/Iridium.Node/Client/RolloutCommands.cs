@@ -222,7 +222,7 @@ internal sealed class RolloutCommands
             $"{name} has no settings. A script declares one as in `DAYS: int = setting(7, \"Days to wait\")`.",
             ("NAME", row => row.Name),
             ("VALUE", row => row.Value.GetRawText()),
-            ("DEFAULT", row => row.Default.GetRawText()),
+            ("DEFAULT", row => row.DefaultValue.GetRawText()),
             ("TYPE", SettingArguments.TypeOf),
             ("DESCRIPTION", row => row.Description)
         );

@@ -65,7 +65,10 @@ public sealed class SettingTests : EventTest
         const string Expected =
             "(-3, 'Zoë \"😀\"', 2.0, False, Decimal('4.10'), 'firm', [Decimal('0.10'), Decimal('5')])";
         Assert.Equal((2, true), (second.Version, second.IsNew));
-        Assert.Equal(("2.50", "4.10"), (second.Settings[4].Default.GetString(), second.Settings[4].Value.GetString()));
+        Assert.Equal(
+            ("2.50", "4.10"),
+            (second.Settings[4].DefaultValue.GetString(), second.Settings[4].Value.GetString())
+        );
         Assert.Equal(Expected, await ShowAsync());
         Assert.Equal(Expected, await ShowAsync("new"));
     }

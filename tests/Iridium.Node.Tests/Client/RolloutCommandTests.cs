@@ -46,7 +46,7 @@ public sealed class RolloutCommandTests(DaemonTenant node) : IClassFixture<Daemo
         Assert.EndsWith("Deployed chosen version 2", changed);
         Assert.Contains("7 `10115` [`a`, `1`] True", await RunAsync("call", "chosen", "show"));
         Assert.Equal("chosen version 2 is up to date", await RunAsync("settings", "chosen", "ZIP=10115"));
-        Assert.Contains("\"default\":7", await RunAsync("settings", "chosen", "--output", "json"));
+        Assert.Contains("\"defaultValue\":7", await RunAsync("settings", "chosen", "--output", "json"));
         Assert.Contains("'DAYS' must be a whole number", (await node.RunAsync("settings", "chosen", "DAYS=x")).Errors);
     }
 
