@@ -157,7 +157,14 @@ public sealed class DeletionLogTests : StoreTest
         await Task.WhenAll(ofDeployment, ofProgram);
         Assert.True(await LatestOfAsync("other") > await LatestOfAsync("cart/ada"));
 
-        long CountWaiting() => Database.Count("pg_locks WHERE locktype = 'advisory' AND NOT granted");
+        // Other tests share the server, and their sessions also wait for advisory locks.
+        long CountWaiting() =>
+            Database.Count(
+                $"""
+                pg_locks JOIN pg_stat_activity USING (pid)
+                WHERE locktype = 'advisory' AND NOT granted AND application_name = '{Database.Schema}'
+                """
+            );
     }
 
     [Fact]
