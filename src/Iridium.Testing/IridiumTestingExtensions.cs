@@ -2,6 +2,7 @@ using Iridium.Actors;
 using Iridium.Actors.Hosting;
 using Iridium.Actors.Operations;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Testing;
@@ -13,7 +14,7 @@ public static class IridiumTestingExtensions
     /// Keeps the node's store in memory, runs its programs in this process, and makes an <see cref="IridiumTestClock"/>
     /// the application's <see cref="TimeProvider"/>. Call it after the application's own registrations.
     /// </summary>
-    /// <param name="services">The application's services. If they have no actor system, they get one.</param>
+    /// <param name="services">The application's services. <c>UseCluster</c> has no effect on them.</param>
     /// <param name="startTime">The clock's first reading. The default is the current time.</param>
     /// <returns>The services.</returns>
     public static IServiceCollection AddIridiumTesting(
@@ -32,7 +33,8 @@ public static class IridiumTestingExtensions
             if (options.Node.PublicUrl.Length == 0)
                 options.Node.PublicUrl = "http://localhost";
         });
-        EmbeddedHost.AddActorSystem(services);
+        // The address of a replica in production may not be one of this machine's.
+        services.RemoveAll<ClusterAddress>();
         DateTimeOffset now = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds());
         var time = new FakeTimeProvider(startTime?.ToUniversalTime() ?? now);
         return services

@@ -1,5 +1,3 @@
-using Akka.Actor;
-using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -13,20 +11,6 @@ internal sealed class EmbeddedHost : IHostLifetime, IAsyncDisposable
 
     public IServiceProvider Services => _host.Services;
 
-    /// <summary>Adds an actor system, unless there is one. By default it has no cluster.</summary>
-    public static void AddActorSystem(IServiceCollection services, Action<AkkaConfigurationBuilder>? configure = null)
-    {
-        if (services.Any(service => service.ServiceType == typeof(ActorSystem)))
-            return;
-        services.AddAkka("iridium", akka =>
-        {
-            configure?.Invoke(akka);
-            akka.AddHocon("akka.stdout-loglevel = off", HoconAddMode.Prepend)
-                .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
-                .WithIridium();
-        });
-    }
-
     public static async Task<EmbeddedHost> StartAsync(
         IServiceCollection services,
         Func<IHost> build,
@@ -35,7 +19,7 @@ internal sealed class EmbeddedHost : IHostLifetime, IAsyncDisposable
     {
         var embedded = new EmbeddedHost();
         // The default lifetime would take Ctrl+C and SIGTERM from the process's owner.
-        AddActorSystem(services.AddSingleton<IHostLifetime>(embedded));
+        services.AddSingleton<IHostLifetime>(embedded);
         embedded._host = build();
         try
         {

@@ -16,7 +16,8 @@ using Microsoft.Extensions.Options;
 namespace Iridium.Actors;
 
 /// <summary>
-/// Adds Iridium to an application: <c>AddIridium</c> for its services, and <c>WithIridium</c> for its actors.
+/// Adds Iridium to an application: <c>AddIridium</c> for the node, and <c>WithIridium</c> if the application has an
+/// actor system of its own.
 /// </summary>
 public static partial class IridiumHostingExtensions
 {
@@ -25,9 +26,15 @@ public static partial class IridiumHostingExtensions
     private sealed record HostRegistration(Action<HostFunctions, IServiceProvider> Add);
 
     /// <summary>
-    /// Registers <see cref="IIridiumClient"/>, and for operators <see cref="IIridiumAdmin"/>,
-    /// <see cref="IIridiumCluster"/>, <see cref="IIridiumTenants"/> and <see cref="IIridiumTokens"/>.
+    /// Adds a node, which starts and stops with the host. Registers <see cref="IIridiumClient"/>, and for operators
+    /// <see cref="IIridiumAdmin"/>, <see cref="IIridiumCluster"/>, <see cref="IIridiumTenants"/> and
+    /// <see cref="IIridiumTokens"/>.
     /// </summary>
+    /// <remarks>
+    /// The node has an actor system of its own, which opens no port unless you call <c>UseCluster</c>. An application
+    /// that calls <c>AddAkka</c>, before or after this, must call <see cref="WithIridium"/> there, or its host does not
+    /// start.
+    /// </remarks>
     /// <param name="services">
     /// The application's services. A registered <see cref="TimeProvider"/> is the programs' clock.
     /// </param>
@@ -48,6 +55,7 @@ public static partial class IridiumHostingExtensions
                 (events, node) => events.MaxDataBytes = node.Value.Limits.MaxPayloadBytes
             );
         services.TryAddSingleton(provider => new NodeAccessor(OptionsOf(provider), NodeEnvironment.Default));
+        services.AddHostedService<DefaultActorSystem>();
         ServiceHostModule.AddContext(services);
         services.TryAddSingleton(_ => new NodePorts());
         services.TryAddSingleton(provider => new HttpModule(
@@ -323,7 +331,8 @@ public static partial class IridiumHostingExtensions
     }
 
     /// <summary>
-    /// Runs programs in this actor system. With <c>WithClustering</c>, before or after, it is a node of that cluster.
+    /// Runs the node in the application's actor system. With <c>WithClustering</c>, before or after, it is a node of
+    /// that cluster. An application that has no other use for Akka.NET needs neither this nor <c>AddAkka</c>.
     /// </summary>
     /// <param name="builder">The actor system's builder.</param>
     /// <returns>The builder.</returns>
@@ -335,20 +344,28 @@ public static partial class IridiumHostingExtensions
     public static AkkaConfigurationBuilder WithIridium(this AkkaConfigurationBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        return builder
+        return builder.WithNode(application: null);
+    }
+
+    /// <param name="application">The services with Iridium's; null for those of the actor system.</param>
+    internal static AkkaConfigurationBuilder WithNode(
+        this AkkaConfigurationBuilder builder,
+        IServiceProvider? application
+    ) =>
+        builder
             .AddHocon(NodeFactory.Hocon, HoconAddMode.Append)
             .WithActors(
                 (system, _, resolver) =>
                 {
-                    var provider = (IServiceProvider)resolver.GetService(typeof(IServiceProvider));
+                    IServiceProvider provider = application ?? resolver.GetService<IServiceProvider>();
                     ClientContext context = provider.GetService<ClientContext>()
                         ?? throw new InvalidOperationException(
-                            "WithIridium() needs Iridium's services. Call services.AddIridium() first."
+                            "WithIridium() needs Iridium's services. Call services.AddIridium()."
                         );
+                    context.Node.System = system;
                     new NodeFactory(context, LoggerOf(provider), provider).Start(system);
                 }
             );
-    }
 
     private static IIridiumBuilder UseStore(this IIridiumBuilder builder, string location, string parameter)
     {

@@ -1,7 +1,9 @@
+using System.Net;
 using Akka.Actor;
 using Akka.Hosting;
 using Iridium.Actors.Hosting;
 using Iridium.Actors.Membership;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Iridium.Actors;
 
@@ -49,34 +51,62 @@ public static partial class IridiumHostingExtensions
         builder.WithStoreDowning().AddHocon($"{JoinsThroughStoreKey} = on", HoconAddMode.Prepend);
 
     /// <summary>
-    /// Runs the node in an actor system of its own, in place of <c>AddAkka</c>. All nodes with the same store form a
-    /// cluster, with <see cref="WithStoreMembership"/> and fast failover.
+    /// Has all nodes with the same store form a cluster and share the work, with <see cref="WithStoreMembership"/> and
+    /// fast failover. It is for an application that does not call <c>AddAkka</c>; with both, the host does not start.
     /// </summary>
     /// <param name="builder">The builder.</param>
     /// <param name="host">
-    /// The address at which the other nodes reach this one. Whoever can reach it controls the cluster, so it must be on
-    /// a private network.
+    /// The address at which the other nodes reach this one, and which they find in the store. Whoever can reach it
+    /// controls the cluster, so it must be on a private network.
     /// </param>
-    /// <param name="port">The port; 0 for any free one.</param>
+    /// <param name="port">The port at which the other nodes reach this one; 0 for any free one.</param>
+    /// <param name="bindHost">
+    /// The address to listen on, such as <c>0.0.0.0</c> in a container; <see langword="null"/> for
+    /// <paramref name="host"/>.
+    /// </param>
+    /// <param name="bindPort">
+    /// The port to listen on, if <paramref name="port"/> is forwarded to another; <see langword="null"/> for the same.
+    /// </param>
     /// <returns>The builder.</returns>
-    /// <exception cref="InvalidOperationException">The application already has an actor system.</exception>
-    public static IIridiumBuilder UseCluster(this IIridiumBuilder builder, string host, int port = 0)
+    /// <exception cref="ArgumentException">
+    /// An address or a port is invalid, or no other node could connect to it.
+    /// </exception>
+    public static IIridiumBuilder UseCluster(
+        this IIridiumBuilder builder,
+        string host,
+        int port = 0,
+        string? bindHost = null,
+        int? bindPort = null
+    )
     {
-        if (Uri.CheckHostName(host) == UriHostNameType.Unknown || port is < 0 or > ushort.MaxValue)
-            throw new ArgumentException($"'{host}' and {port} are not a host and a port, such as 10.0.0.7 and 8110.");
-        if (builder.Services.Any(service => service.ServiceType == typeof(ActorSystem)))
-            throw new InvalidOperationException(
-                "There is an actor system. Add WithIridium() to its AddAkka() instead."
+        ArgumentNullException.ThrowIfNull(builder);
+        var address = new ClusterAddress(host, port, bindHost ?? host, bindPort ?? port);
+        ValidateEndpoint(address.Host, address.Port);
+        ValidateEndpoint(address.BindHost, address.BindPort);
+        if (IPAddress.TryParse(host, out IPAddress? ip) && (ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any)))
+        {
+            throw new ArgumentException(
+                $"No other node can connect to {host}. Pass this node's own address as the host, and {host} as "
+                    + $"{nameof(bindHost)}.",
+                nameof(host)
             );
-        string hocon = $$"""
-            akka.actor.provider = cluster
-            akka.remote.dot-netty.tcp { hostname = "{{host}}", port = {{port}} }
-            """;
-        EmbeddedHost.AddActorSystem(builder.Services, akka =>
-            akka.AddHocon(hocon, HoconAddMode.Prepend).WithStoreMembership().WithFastFailover()
-        );
+        }
+        if (address.Port != address.BindPort && (address.Port == 0 || address.BindPort == 0))
+        {
+            throw new ArgumentException(
+                $"The port {port} cannot be forwarded to {bindPort}, because 0 means any free port. Name both ports.",
+                nameof(bindPort)
+            );
+        }
+        builder.Services.AddSingleton(address);
         return builder;
     }
 
     internal static bool JoinsThroughStore(ActorSystem system) => system.Settings.Config.HasPath(JoinsThroughStoreKey);
+
+    private static void ValidateEndpoint(string host, int port)
+    {
+        if (Uri.CheckHostName(host) == UriHostNameType.Unknown || port is < 0 or > ushort.MaxValue)
+            throw new ArgumentException($"'{host}' and {port} are not a host and a port, such as 10.0.0.7 and 8110.");
+    }
 }

@@ -1,3 +1,5 @@
+using Akka.Actor;
+
 namespace Iridium.Actors.Node;
 
 /// <summary>
@@ -5,6 +7,8 @@ namespace Iridium.Actors.Node;
 /// </summary>
 internal sealed class NodeAccessor(IridiumOptions options, NodeEnvironment environment)
 {
+    private const string NotStarted = "Iridium has not started. Start the host before you await a call.";
+
     private readonly TaskCompletionSource<NodeServices> _started = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
@@ -13,6 +17,14 @@ internal sealed class NodeAccessor(IridiumOptions options, NodeEnvironment envir
 
     /// <summary>The node; null if it has not started.</summary>
     public NodeServices? Current => _started.Task.IsCompletedSuccessfully ? _started.Task.Result : null;
+
+    /// <summary>The node's actor system. It is among the application's services only if they have created it.</summary>
+    /// <exception cref="NodeUnavailableException">The host has not started.</exception>
+    public ActorSystem System
+    {
+        get => field ?? throw new NodeUnavailableException(NotStarted);
+        set;
+    }
 
     public Task<NodeServices> Started => _started.Task;
 
@@ -32,9 +44,7 @@ internal sealed class NodeAccessor(IridiumOptions options, NodeEnvironment envir
         }
         catch (TimeoutException)
         {
-            throw new NodeUnavailableException(
-                "Iridium has not started. Call WithIridium() in AddAkka(), and start the host."
-            );
+            throw new NodeUnavailableException(NotStarted);
         }
     }
 }

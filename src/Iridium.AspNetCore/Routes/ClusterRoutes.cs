@@ -49,13 +49,16 @@ internal sealed class ClusterRoutes(IServiceProvider services)
 
     private IridiumCluster Node => services.GetRequiredService<IridiumCluster>();
 
-    private ExtendedActorSystem System => (ExtendedActorSystem)services.GetRequiredService<ActorSystem>();
+    private ExtendedActorSystem System =>
+        (ExtendedActorSystem)services.GetRequiredService<IridiumClient>().Context.Node.System;
 
     private Cluster? OptionalCluster => System.Provider is IClusterActorRefProvider ? Cluster.Get(System) : null;
 
     private Cluster Cluster =>
         OptionalCluster
-        ?? throw ApiProblem.Conflict("This application runs without Akka.Cluster. Call WithClustering() in it.");
+        ?? throw ApiProblem.Conflict(
+            "This application runs without Akka.Cluster. Call UseCluster() or WithClustering()."
+        );
 
     public IEnumerable<ApiRoute> All =>
         new ApiRoute[]

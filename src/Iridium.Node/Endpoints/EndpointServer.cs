@@ -54,7 +54,6 @@ internal sealed class EndpointServer(WebApplication application) : IAsyncDisposa
         IServiceCollection services = builder.Services;
         services
             .AddSingleton(node.GetRequiredService<ILoggerFactory>())
-            .AddSingleton(node.GetRequiredService<ActorSystem>())
             .AddSingleton(node.GetRequiredService<IridiumClient>())
             .AddSingleton(node.GetRequiredService<IridiumCluster>())
             .AddSingleton(node.GetRequiredService<IridiumClient>().Context.Audit)

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Logging;
+
 /// <summary>Writes messages to the log. Replace it with a real service.</summary>
 public sealed class LogMessageSender(ILogger<LogMessageSender> logger) : IMessageSender
 {

@@ -1,4 +1,3 @@
-using Akka.Hosting;
 using Iridium.Actors;
 using Iridium.AspNetCore;
 using Iridium.Dashboard;
@@ -16,11 +15,13 @@ builder
     .AddRecipe("rules", version: 1, ReadScript("rules.py"))
     .AddRecipe("digest", version: 1, ReadScript("digest.py"))
     .AddHealthEventHandler<FailureMail>();
-builder.Services.AddAkka("app", akka =>
-    akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory()).WithIridium()
-);
+builder.Services.AddHealthChecks().AddIridium();
 
 var app = builder.Build();
+
+// Restart a replica that is not live, and send requests only to those that are ready.
+app.MapHealthChecks("/health/live", new() { Predicate = _ => false });
+app.MapHealthChecks("/health/ready");
 
 // Both serve only requests from this machine. Before you put the application behind a proxy, add your login, and call
 // RequireAuthorization() on both.

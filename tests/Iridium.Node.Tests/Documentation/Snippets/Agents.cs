@@ -1,4 +1,3 @@
-using Akka.Hosting;
 using Iridium.Actors;
 using Iridium.AI;
 using Iridium.AspNetCore;
@@ -54,7 +53,6 @@ internal static class Agents
     {
         // begin-snippet: agents-hosted
         builder.Services.AddIridium().UseSqlite("programs.db").AddNotebookTools(tools);
-        builder.Services.AddAkka("shop", akka => akka.WithIridium());
         builder.Services.AddSingleton(services =>
             model.AsAIAgent().WithCodeMode(services.GetRequiredService<IIridiumAdmin>())
         );

@@ -20,9 +20,6 @@ internal static class Hosting
     {
         // begin-snippet: register
         builder.Services.AddIridium().UseSqlite("programs.db");
-        builder.Services.AddAkka("shop", akka =>
-            akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory()).WithIridium()
-        );
         // end-snippet
     }
 
@@ -32,15 +29,18 @@ internal static class Hosting
         builder
             .Services.AddIridium(options => options.Node.Alias = $"process-{Environment.ProcessId}")
             .UsePostgreSql(builder.Configuration.GetConnectionString("Iridium")!)
+            .UseCluster("127.0.0.1")
             .AddHostModule<Payments>("payments");
-        builder.Services.AddAkka("shop", akka =>
-            akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
-                .WithRemoting("127.0.0.1", port: 0)
-                .WithClustering()
-                .WithStoreMembership()
-                .WithFastFailover()
-                .WithIridium()
-        );
+        // end-snippet
+    }
+
+    public static void UseCluster(WebApplicationBuilder builder, string connectionString)
+    {
+        // begin-snippet: use-cluster
+        builder
+            .Services.AddIridium()
+            .UsePostgreSql(connectionString)
+            .UseCluster("10.0.0.7", port: 31000, bindHost: "0.0.0.0", bindPort: 8110);
         // end-snippet
     }
 

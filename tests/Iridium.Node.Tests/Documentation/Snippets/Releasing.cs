@@ -1,7 +1,4 @@
 using System.Collections.Concurrent;
-using Akka.Cluster.Hosting;
-using Akka.Hosting;
-using Akka.Remote.Hosting;
 using Iridium.Actors;
 using Iridium.AspNetCore;
 using Iridium.Palladium;
@@ -23,19 +20,12 @@ internal static class Releasing
             "--Logging:LogLevel:Default=None",
         ]);
         builder.Services.AddSingleton(comments);
-        builder
+        IIridiumBuilder iridium = builder
             .Services.AddIridium(options => options.Node.Alias = $"replica-{Guid.NewGuid():N}"[..16])
             .UseSqlite(store)
             .AddHostModule<THelpdesk>("helpdesk");
         // begin-snippet: releasing-replica
-        builder.Services.AddAkka("helpdesk", akka =>
-            akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
-                .WithRemoting("127.0.0.1", port: 0)
-                .WithClustering()
-                .WithStoreMembership()
-                .WithFastFailover()
-                .WithIridium()
-        );
+        iridium.UseCluster("127.0.0.1");
         builder.Services.AddHealthChecks().AddIridium();
         // end-snippet
         return await RunAsync(builder, args);

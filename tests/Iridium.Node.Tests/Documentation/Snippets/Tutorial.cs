@@ -1,5 +1,4 @@
 // begin-snippet: tutorial-program
-using Akka.Hosting;
 using Iridium.Actors;
 using Iridium.AspNetCore;
 using Iridium.Dashboard;
@@ -22,9 +21,6 @@ internal static class Tutorial
             .Services.AddIridium()
             .UseSqlite(Path.Combine(builder.Environment.ContentRootPath, "shop.db"))
             .AddHostModule<Payments>("payments");
-        builder.Services.AddAkka("shop", akka =>
-            akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory()).WithIridium()
-        );
 
         var app = builder.Build();
         app.MapIridiumApi("/iridium");

@@ -1,4 +1,3 @@
-using Akka.Hosting;
 using Iridium.Actors;
 using Iridium.AspNetCore;
 using Microsoft.AspNetCore.Builder;
@@ -35,7 +34,6 @@ public sealed class WebTier
             """;
         WebApplicationBuilder nodes = CreateBuilder();
         nodes.Services.AddIridium(options => options.Isolation.Default = TestIsolation.Default).UseInMemoryStore();
-        nodes.Services.AddAkka("node", akka => akka.ConfigureLoggers(loggers => loggers.ClearLoggers()).WithIridium());
         await using WebApplication node = nodes.Build();
         node.MapIridiumApi();
         await node.StartAsync();
