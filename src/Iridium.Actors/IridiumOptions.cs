@@ -273,6 +273,9 @@ public sealed class StoreOptions
     /// </summary>
     public string Location { get; set; } = "";
 
+    /// <summary>What the application has passed to <c>UsePostgreSql</c>.</summary>
+    internal Action<Npgsql.NpgsqlDataSourceBuilder>? ConfigureDataSource { get; set; }
+
     /// <summary>
     /// How much computation a program may have to repeat after a failure. Large programs take snapshots less often.
     /// Longer delays recovery; shorter loads the store.

@@ -81,7 +81,13 @@ public static class IridiumStore
                         $"{parsed}",
                         version,
                         version < StoreSchema.Version ? [] : [.. await LeaseTable.DescribeAsync(transaction)]
-                    );
+                    )
+                    {
+                        OldestSnapshot =
+                            parsed.Dialect == SqlDialect.PostgreSql
+                                ? await PostgreSqlMonitor.FindOldestSnapshotAsync(transaction)
+                                : null,
+                    };
                 })
                 .WaitAsync(cancellationToken)
                 .ConfigureAwait(false);

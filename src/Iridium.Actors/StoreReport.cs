@@ -9,7 +9,18 @@ namespace Iridium.Actors;
 /// The nodes that have registered, ordered by alias; empty until the schema is current. Nodes that crashed remain for a
 /// while.
 /// </param>
-internal sealed record StoreReport(string Description, int SchemaVersion, ImmutableArray<RegisteredNode> Nodes);
+internal sealed record StoreReport(string Description, int SchemaVersion, ImmutableArray<RegisteredNode> Nodes)
+{
+    /// <summary>Null on SQLite, and if nobody else holds a snapshot.</summary>
+    public HeldSnapshot? OldestSnapshot { get; init; }
+}
+
+/// <summary>What keeps PostgreSQL from removing the rows that were changed or deleted since it began.</summary>
+/// <param name="Holder">Who holds it, such as <c>the replication slot 'east'</c>.</param>
+/// <param name="Transactions">How many write transactions the server has begun since.</param>
+/// <param name="Duration">Null if the server does not say, as for a session of another role.</param>
+/// <param name="Remedy">The SQL that releases it.</param>
+internal sealed record HeldSnapshot(string Holder, long Transactions, TimeSpan? Duration, string Remedy);
 
 /// <summary>A node that has registered in a store.</summary>
 /// <param name="Alias">Its alias.</param>

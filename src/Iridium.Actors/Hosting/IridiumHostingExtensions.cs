@@ -12,6 +12,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
+using Npgsql;
 
 namespace Iridium.Actors;
 
@@ -129,9 +130,22 @@ public static partial class IridiumHostingExtensions
     /// <summary>Keeps programs in PostgreSQL, which serves a cluster of several machines.</summary>
     /// <param name="builder">The builder.</param>
     /// <param name="connectionString">An Npgsql connection string, or a <c>postgres://</c> URL.</param>
+    /// <param name="configureDataSource">
+    /// Configures the data sources from which all of the node's connections come, for example with
+    /// <see cref="NpgsqlDataSourceBuilder.UsePeriodicPasswordProvider"/>. It runs several times, also after the node
+    /// has lost its server, so create a credential outside it.
+    /// </param>
     /// <returns>The builder.</returns>
-    public static IIridiumBuilder UsePostgreSql(this IIridiumBuilder builder, string connectionString) =>
+    public static IIridiumBuilder UsePostgreSql(
+        this IIridiumBuilder builder,
+        string connectionString,
+        Action<NpgsqlDataSourceBuilder>? configureDataSource = null
+    )
+    {
         builder.UseStore(connectionString, nameof(connectionString));
+        builder.Services.Configure<IridiumOptions>(options => options.Store.ConfigureDataSource = configureDataSource);
+        return builder;
+    }
 
     /// <summary>
     /// Keeps programs in this process's memory, for a single node or a test. They are lost when it ends.

@@ -20,7 +20,11 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
     /// The location is invalid. The database is not contacted yet.
     /// </exception>
     public ProgramStore(StoreOptions options, ILogger logger)
-        : this(SqlDatabase.Create(StoreLocation.Parse(options.Location), logger), options, logger) { }
+        : this(
+            SqlDatabase.Create(StoreLocation.Parse(options.Location), logger, options.ConfigureDataSource),
+            options,
+            logger
+        ) { }
 
     public SqlDatabase Database => database;
 

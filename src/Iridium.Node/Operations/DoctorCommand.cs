@@ -26,6 +26,9 @@ internal sealed class DoctorCommand(
 {
     private const string TlsOnAll = "use TLS (--tls) on all nodes or on none";
 
+    /// <summary>Stands in for the duration of a snapshot, which the server shows only to its holder's role.</summary>
+    private const int MaxSnapshotTransactions = 10_000;
+
     /// <summary>Keeps a firewall that silently drops packets from stalling the report.</summary>
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(3);
 
@@ -34,6 +37,9 @@ internal sealed class DoctorCommand(
 
     /// <summary>Leaves operators time to renew a certificate before other nodes reject it.</summary>
     private static readonly TimeSpan ExpiryWarning = TimeSpan.FromDays(30);
+
+    /// <summary>Twice the time after which a node gives up a transaction of its own.</summary>
+    private static readonly TimeSpan MaxSnapshotDuration = TimeSpan.FromMinutes(1);
 
     private static readonly string Release = typeof(DoctorCommand)
         .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!
@@ -127,10 +133,13 @@ internal sealed class DoctorCommand(
     {
         try
         {
-            StoreReport report = await IridiumStore.InspectAsync(settings.StoreIn(settings.DataRoot), interrupted);
+            string location = settings.StoreIn(settings.DataRoot);
+            StoreReport report = await IridiumStore.InspectAsync(location, interrupted);
             RegisteredNode[] live = [.. report.Nodes.Where(node => node.Silence <= MaxSilence)];
             string schema = report.SchemaVersion == 0 ? "empty" : $"schema version {report.SchemaVersion}";
             Write("ok", "store", $"{report.Description}, {schema}, live nodes: {live.Length}");
+            if (IridiumStore.IsPostgreSql(location))
+                CheckSnapshot(report.OldestSnapshot);
             foreach (RegisteredNode silent in report.Nodes.Except(live))
                 Warn(
                     silent.Alias,
@@ -143,6 +152,26 @@ internal sealed class DoctorCommand(
             Fail("store", unavailable.Message);
             return [];
         }
+    }
+
+    private void CheckSnapshot(HeldSnapshot? oldest)
+    {
+        const string Subject = "snapshot";
+        if (oldest is null)
+        {
+            Write("ok", Subject, "nobody holds an old snapshot of the database");
+            return;
+        }
+        string duration = oldest.Duration is { } known ? $" and {known.TotalSeconds:0} s" : "";
+        string finding = $"the oldest is {oldest.Transactions} transactions{duration} old, and held by {oldest.Holder}";
+        if (oldest.Duration >= MaxSnapshotDuration || oldest.Transactions >= MaxSnapshotTransactions)
+            Warn(
+                Subject,
+                $"{finding}. Until it ends, PostgreSQL cannot vacuum the store, which grows and slows down; let it "
+                    + $"finish, or end it with `{oldest.Remedy}`"
+            );
+        else
+            Write("ok", Subject, finding);
     }
 
     private async Task CheckPeersAsync(Config config, RegisteredNode[] nodes)

@@ -5,6 +5,7 @@ using Akka.Configuration;
 using Iridium.Node.Endpoints;
 using Iridium.Node.Operations;
 using Iridium.Node.Options;
+using Npgsql;
 
 namespace Iridium.Node.Tests.Operations;
 
@@ -100,6 +101,27 @@ public sealed class DoctorCommandTests : IDisposable
 
         await ExpectAsync(ExitCode.Ok, "whoever has a copy of the store can make links", Alone, InProcess);
         await ExpectAsync(ExitCode.Ok, "iridium.secrets.keys is set", Alone, $"{InProcess}\n{keys}");
+    }
+
+    [PostgreSqlFact("IRIDIUM_PGBOUNCER")]
+    public async Task It_shows_the_oldest_snapshot_and_says_how_to_end_one_that_is_too_old()
+    {
+        const string InProcess = "iridium.isolation.default = in-process";
+        await using PostgresServer server = await PostgresServer.StartAsync();
+        NodeSettings settings = Alone with { Store = server.RestrictedThroughPgBouncer };
+        await ExpectAsync(ExitCode.Ok, "ok       snapshot nobody holds", settings, InProcess);
+
+        await using var report = new NpgsqlConnection($"{server.Owner};Application Name=report;Pooling=false");
+        await report.OpenAsync();
+        await new NpgsqlCommand("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1", report).ExecuteNonQueryAsync();
+        string young = await ExpectAsync(ExitCode.Ok, "ok       snapshot the oldest is", settings, InProcess);
+        Assert.Contains("application 'report'", young);
+
+        await server.ExecuteAsync(
+            "DO $$ BEGIN FOR n IN 1..10000 LOOP PERFORM txid_current(); COMMIT; END LOOP; END $$"
+        );
+        string old = await ExpectAsync(ExitCode.Ok, "warning  snapshot the oldest is", settings, InProcess);
+        Assert.Contains($"end it with `SELECT pg_terminate_backend({report.ProcessID})`", old);
     }
 
     private static async Task<string> ExpectAsync(

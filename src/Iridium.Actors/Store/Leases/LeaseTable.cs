@@ -16,7 +16,7 @@ internal sealed record NodeReading(IReadOnlyList<NodeRecord> Nodes, DateTimeOffs
 /// </summary>
 internal sealed class LeaseTable(SqlDatabase database)
 {
-    private const string Operation = "lease";
+    private const string Operation = SqlDatabase.LeaseWrite;
 
     /// <summary>Large enough to need new pages, which a full disk cannot provide.</summary>
     private const int ProbeBytes = 64 << 10;
@@ -62,7 +62,10 @@ internal sealed class LeaseTable(SqlDatabase database)
     public async Task<NodeReading> ReadAsync() =>
         Remember(
             await database
-                .ReadAsync(transaction => ValueTask.FromResult(new Reading(transaction, _revisions)))
+                .ReadAsync(
+                    transaction => ValueTask.FromResult(new Reading(transaction, _revisions)),
+                    operation: SqlDatabase.LeaseRead
+                )
                 .ConfigureAwait(false)
         );
 

@@ -15,17 +15,20 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
     private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(2);
 
     private readonly NpgsqlConnectionStringBuilder _settings;
+    private readonly Action<NpgsqlDataSourceBuilder>? _configure;
     private readonly string? _searchPath;
     private readonly SemaphoreSlim _readers;
     private readonly PostgreSqlMonitor _monitor;
-    private volatile NpgsqlDataSource _source;
+    private volatile PostgreSqlPool _pool;
     private volatile bool _isDisposed;
     private long _vacuumedAt = NodeEnvironment.Default.Milliseconds;
 
-    public PostgreSqlDatabase(StoreLocation location, ILogger logger)
+    /// <param name="configure">The application's changes to every data source.</param>
+    public PostgreSqlDatabase(StoreLocation location, ILogger logger, Action<NpgsqlDataSourceBuilder>? configure)
         : base(location, logger)
     {
-        _settings = new NpgsqlConnectionStringBuilder(location.Target);
+        _configure = configure;
+        _settings = CreateBuilder().ConnectionStringBuilder;
 
         // PgBouncer rejects it as a startup parameter.
         _searchPath = _settings.SearchPath;
@@ -42,7 +45,7 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
         _settings.IncludeFailedBatchedCommand = true;
 
         _readers = new SemaphoreSlim(Readers);
-        _source = CreateSource(_settings);
+        _pool = CreatePool();
     }
 
     public override int Lanes => Math.Max(1, _settings.MaxPoolSize / 4);
@@ -59,20 +62,14 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
     {
         _isDisposed = true;
         await _monitor.DisposeAsync().ConfigureAwait(false);
-        await _source.DisposeAsync().ConfigureAwait(false);
+        await Task.Run(_pool.Dispose).ConfigureAwait(false);
     }
 
-    protected internal override async Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite)
-    {
-        // The body does not configure its awaits, so it must leave the context of a user interface or an actor.
-        if (SynchronizationContext.Current is not null || TaskScheduler.Current != TaskScheduler.Default)
-            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        using var timeout = new CancellationTokenSource(Timeout);
-        using IDisposable? turn = isWrite
-            ? null
-            : await SemaphoreTurn.TakeAsync(_readers, timeout.Token).ConfigureAwait(false);
-        return await RunUntilCommittedAsync(body, isWrite, timeout).ConfigureAwait(false);
-    }
+    protected internal override Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite) =>
+        RunAsync(body, isWrite, isForLease: false);
+
+    protected override Task<T> RunForLeaseAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite) =>
+        RunAsync(body, isWrite, isForLease: true);
 
     /// <summary>
     /// Turns on prepared statements, unless a pooler is in between: it reports a process id of its own.
@@ -82,15 +79,22 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
         if (_settings.ShouldSerialize("Max Auto Prepare"))
             return;
         using var timeout = new CancellationTokenSource(Timeout);
-        using (NpgsqlConnection connection = await _source.OpenConnectionAsync(timeout.Token).ConfigureAwait(false))
-        using (var command = new NpgsqlCommand("SELECT pg_backend_pid()", connection))
+        PostgreSqlPool pool = _pool;
+        NpgsqlConnection connection = await pool.TakeAsync(isForLease: false, timeout.Token).ConfigureAwait(false);
+        try
         {
+            using var command = new NpgsqlCommand("SELECT pg_backend_pid()", connection);
             if (!connection.ProcessID.Equals(await command.ExecuteScalarAsync(timeout.Token).ConfigureAwait(false)))
                 return;
         }
+        finally
+        {
+            await connection.DisposeAsync().ConfigureAwait(false);
+            pool.Return(null);
+        }
         _settings.MaxAutoPrepare = 256;
         _settings.AutoPrepareMinUsages = 2;
-        ReplacePool(_source);
+        ReplacePool(_pool);
     }
 
     /// <summary>
@@ -110,6 +114,8 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
     protected internal override string? Advise(Exception error) =>
         (error as PostgresException)?.SqlState switch
         {
+            _ when PostgreSqlPool.IsAtLimit(error) =>
+                "Raise the limit of connections, or lower the 'Maximum Pool Size' of the server's clients.",
             PostgresErrorCodes.InsufficientPrivilege or PostgresErrorCodes.InvalidSchemaName =>
                 "Run 'iridium store migrate' as a role that can create tables in the schema, and grant this "
                     + "role SELECT, INSERT, UPDATE and DELETE on them.",
@@ -123,10 +129,22 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
             _ => null,
         };
 
+    private async Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite, bool isForLease)
+    {
+        // The body does not configure its awaits, so it must leave the context of a user interface or an actor.
+        if (SynchronizationContext.Current is not null || TaskScheduler.Current != TaskScheduler.Default)
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        using var timeout = new CancellationTokenSource(Timeout);
+        using IDisposable? turn =
+            isWrite || isForLease ? null : await SemaphoreTurn.TakeAsync(_readers, timeout.Token).ConfigureAwait(false);
+        return await RunUntilCommittedAsync(body, isWrite, isForLease, timeout).ConfigureAwait(false);
+    }
+
     /// <summary>Repeats a transaction as long as it has certainly been rolled back for a passing reason.</summary>
     private async Task<T> RunUntilCommittedAsync<T>(
         Func<SqlTransaction, ValueTask<T>> body,
         bool isWrite,
+        bool isForLease,
         CancellationTokenSource deadline
     )
     {
@@ -135,13 +153,13 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
         while (true)
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
-            NpgsqlDataSource pool = _source;
+            PostgreSqlPool pool = _pool;
             NpgsqlConnection connection;
             try
             {
-                connection = await pool.OpenConnectionAsync(timeout).ConfigureAwait(false);
+                connection = await pool.TakeAsync(isForLease, timeout).ConfigureAwait(false);
             }
-            catch (Exception error) when (pool != _source && error is NpgsqlException or ObjectDisposedException)
+            catch (Exception error) when (pool != _pool && error is NpgsqlException or ObjectDisposedException)
             {
                 continue;
             }
@@ -174,7 +192,7 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
             }
             finally
             {
-                transaction.Close();
+                transaction.Close(pool);
             }
             await _monitor.EndStalledAsync(MaxSilence).WaitAsync(timeout).ConfigureAwait(false);
         }
@@ -184,27 +202,37 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
     /// Starts an empty pool, unless another transaction has just done so. Clearing the old one would not be enough,
     /// because a silent connection keeps its place in it.
     /// </summary>
-    private void ReplacePool(NpgsqlDataSource old)
+    private void ReplacePool(PostgreSqlPool old)
     {
-        if (_isDisposed || old != _source)
+        if (_isDisposed || old != _pool)
             return;
-        NpgsqlDataSource created = CreateSource(_settings);
-        NpgsqlDataSource unused = Interlocked.CompareExchange(ref _source, created, old) == old ? old : created;
+        PostgreSqlPool created = CreatePool();
+        PostgreSqlPool unused = Interlocked.CompareExchange(ref _pool, created, old) == old ? old : created;
         _ = Task.Run(unused.Dispose);
     }
 
     private void LogRepetition(string cause, Exception error) =>
         Logger.LogDebug("Repeating a transaction on {Store} that {Cause}: {Reason}", Location, cause, error.Message);
 
-    private NpgsqlDataSource CreateSource(NpgsqlConnectionStringBuilder settings) =>
-        new NpgsqlSlimDataSourceBuilder(settings.ConnectionString) { Name = Location.ToString() }
-            .EnableArrays()
-            .EnableTransportSecurity()
-            // A policy replaces the connection string's Check Certificate Revocation, which is off by default.
-            .UseSslClientAuthenticationOptionsCallback(tls =>
-                tls.CertificateChainPolicy = OfflineChain.CreatePolicy(tls.CertificateRevocationCheckMode)
-            )
-            .EnableIntegratedSecurity()
-            .ConfigureTypeLoading(types => types.EnableTypeLoading(false))
-            .Build();
+    private PostgreSqlPool CreatePool() => new(CreateSource(_settings), _settings.MaxPoolSize, Logger);
+
+    /// <param name="settings">They include the application's changes, and replace what it sets again.</param>
+    private NpgsqlDataSource CreateSource(NpgsqlConnectionStringBuilder settings)
+    {
+        NpgsqlDataSourceBuilder builder = CreateBuilder();
+        builder.ConnectionStringBuilder.ConnectionString = settings.ConnectionString;
+        return builder.Build();
+    }
+
+    private NpgsqlDataSourceBuilder CreateBuilder()
+    {
+        var builder = new NpgsqlDataSourceBuilder(Location.Target) { Name = Location.ToString() };
+        builder.ConfigureTypeLoading(types => types.EnableTypeLoading(false));
+        // A policy replaces the connection string's Check Certificate Revocation, which is off by default.
+        builder.UseSslClientAuthenticationOptionsCallback(tls =>
+            tls.CertificateChainPolicy = OfflineChain.CreatePolicy(tls.CertificateRevocationCheckMode)
+        );
+        _configure?.Invoke(builder);
+        return builder;
+    }
 }

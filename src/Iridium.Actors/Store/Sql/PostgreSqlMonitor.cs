@@ -33,6 +33,45 @@ internal sealed class PostgreSqlMonitor(NpgsqlDataSource unpooled, StoreLocation
     private readonly Lock _gate = new();
     private Task<HashSet<long>?> _working = Task.FromResult<HashSet<long>?>(null);
 
+    /// <summary>Returns what holds back the vacuum of this database the most; null if only the caller does.</summary>
+    /// <remarks>
+    /// A transaction that has written counts in any database, because all later snapshots reach back to it. It comes
+    /// before those snapshots, which are as old as it is, since ending them would not help.
+    /// </remarks>
+    public static async Task<HeldSnapshot?> FindOldestSnapshotAsync(SqlTransaction transaction)
+    {
+        List<HeldSnapshot> oldest = await transaction.QueryAsync(
+            $"""
+            SELECT holder, CAST(age AS BIGINT) AS age, remedy,
+                CAST(COALESCE(EXTRACT(EPOCH FROM clock_timestamp() - since), -1) AS BIGINT) AS seconds
+            FROM (
+                SELECT format('the process %s (role %L, application %L)', pid, usename, application_name) AS holder,
+                    GREATEST(age(backend_xmin), age(backend_xid)) AS age, age(backend_xid) AS own_age,
+                    xact_start AS since, format('SELECT pg_terminate_backend(%s)', pid) AS remedy
+                FROM pg_stat_activity
+                WHERE pid <> pg_backend_pid() AND usename IS NOT NULL
+                    AND (datname IS NULL OR datname = current_database() OR backend_xid IS NOT NULL)
+                UNION ALL
+                SELECT format('the replication slot %L', slot_name), age(xmin), NULL, NULL,
+                    format('SELECT pg_drop_replication_slot(%L)', slot_name)
+                FROM pg_replication_slots
+                UNION ALL
+                SELECT format('the prepared transaction %L', gid), age(transaction), age(transaction), prepared,
+                    format('ROLLBACK PREPARED %L', gid)
+                FROM pg_prepared_xacts
+            ) holders
+            WHERE age IS NOT NULL ORDER BY age DESC, (own_age = age) IS TRUE DESC, since LIMIT 1
+            """,
+            row => new HeldSnapshot(
+                row.Text("holder"),
+                row.Long("age"),
+                row.Long("seconds") is >= 0 and var seconds ? TimeSpan.FromSeconds(seconds) : null,
+                row.Text("remedy")
+            )
+        );
+        return oldest.FirstOrDefault();
+    }
+
     /// <summary>
     /// Returns whether the server can be reached and does nothing for a transaction: it does not know the transaction,
     /// or waits for its client. Concurrent callers share one query.

@@ -6,7 +6,7 @@ using NpgsqlTypes;
 namespace Iridium.Actors.Store.Sql;
 
 /// <summary>Collects statements and sends them as one batch, including <c>BEGIN</c> and <c>COMMIT</c>.</summary>
-/// <param name="connection">An open connection, which <see cref="Close"/> closes.</param>
+/// <param name="connection">An open connection, which <see cref="Close"/> gives back.</param>
 /// <param name="timeout">Ends the wait for a reply.</param>
 internal sealed class PostgreSqlTransaction(
     NpgsqlConnection connection,
@@ -140,12 +140,12 @@ internal sealed class PostgreSqlTransaction(
     }
 
     /// <summary>Gives up the connection. It never waits for the server, which may not reply.</summary>
-    public void Close()
+    public void Close(PostgreSqlPool pool)
     {
         if (_isCommitting && _roundTrip.IsCompletedSuccessfully)
-            connection.Dispose();
+            pool.Return(connection);
         else
-            _ = RollBackAsync();
+            _ = RollBackAsync(pool);
     }
 
     protected override void Enqueue(SqlStatement statement)
@@ -283,7 +283,7 @@ internal sealed class PostgreSqlTransaction(
             : null;
     }
 
-    private async Task RollBackAsync()
+    private async Task RollBackAsync(PostgreSqlPool pool)
     {
         // Npgsql cancels by blocking its caller on a new connection, for as long as the server is paused.
         if (!_roundTrip.IsCompleted)
@@ -295,6 +295,7 @@ internal sealed class PostgreSqlTransaction(
             );
         await _roundTrip.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await connection.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        pool.Return(null);
     }
 
     private static NpgsqlParameter ToParameter(SqlValue value) =>

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Iridium.Actors.Diagnostics;
 using Microsoft.Extensions.Logging;
+using Npgsql;
 
 namespace Iridium.Actors.Store.Sql;
 
@@ -16,6 +17,10 @@ namespace Iridium.Actors.Store.Sql;
 /// </remarks>
 internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IAsyncDisposable
 {
+    // The operations that keep a node's lease. They get a connection before all others.
+    public const string LeaseWrite = "lease";
+    public const string LeaseRead = "read leases";
+
     private readonly Lock _gate = new();
     private readonly ReceiptChain _receipts = new();
     private Task<string>? _opening;
@@ -60,10 +65,14 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     /// <summary>The number of reads that run at once.</summary>
     protected virtual int Readers => 2;
 
-    public static SqlDatabase Create(StoreLocation location, ILogger logger) =>
+    public static SqlDatabase Create(
+        StoreLocation location,
+        ILogger logger,
+        Action<NpgsqlDataSourceBuilder>? configure = null
+    ) =>
         location.Dialect == SqlDialect.Sqlite
             ? new SqliteDatabase(location, logger)
-            : new PostgreSqlDatabase(location, logger);
+            : new PostgreSqlDatabase(location, logger, configure);
 
     /// <summary>Checks or migrates the schema, once, and returns the store's id.</summary>
     public Task<string> OpenAsync()
@@ -86,8 +95,8 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     {
         await OpenAsync().ConfigureAwait(false);
         Task<T> reading = RequestMeter.Current is { } request
-            ? request.ReadAsync(() => RunAsync(body, isWrite: false), Readers, Timeout)
-            : RunAsync(body, isWrite: false);
+            ? request.ReadAsync(() => RunAsync(operation, body, isWrite: false), Readers, Timeout)
+            : RunAsync(operation, body, isWrite: false);
         return await TranslateErrorsAsync(reading).ConfigureAwait(false);
     }
 
@@ -208,6 +217,10 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
 
     protected internal abstract Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite);
 
+    /// <summary>Runs a transaction of <see cref="LeaseWrite"/> or <see cref="LeaseRead"/>.</summary>
+    protected virtual Task<T> RunForLeaseAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite) =>
+        RunAsync(body, isWrite);
+
     /// <summary>
     /// Applies settings. It is called only after the database is known to be empty or a store of a supported version.
     /// </summary>
@@ -226,6 +239,9 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
         "Its tables were created by a pre-release build of Iridium, or were altered. "
         + "Choose another location, or delete the store if you no longer need its programs.";
 
+    private Task<T> RunAsync<T>(string operation, Func<SqlTransaction, ValueTask<T>> body, bool isWrite) =>
+        operation is LeaseWrite or LeaseRead ? RunForLeaseAsync(body, isWrite) : RunAsync(body, isWrite);
+
     private Task<T> InTurnAsync<T>(Func<Task<T>> write) =>
         RequestMeter.Current is { } request ? TranslateErrorsAsync(request.WriteAsync(write, Lanes, Timeout)) : write();
 
@@ -237,7 +253,8 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
         SqlTransaction? lastAttempt = null;
         try
         {
-            T result = await TranslateErrorsAsync(RunAsync(WithReceipt, isWrite: true)).ConfigureAwait(false);
+            T result = await TranslateErrorsAsync(RunAsync(operation, WithReceipt, isWrite: true))
+                .ConfigureAwait(false);
             outcome = WriteOutcome.Committed;
             LatestDeletion.Raise(lastAttempt!.LatestDeletion?.Rows[0]);
             StoreMetrics.RecordTransaction(location.Dialect.Name, operation, start, error: null);

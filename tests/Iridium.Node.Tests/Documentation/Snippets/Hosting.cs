@@ -44,6 +44,35 @@ internal static class Hosting
         // end-snippet
     }
 
+    public static void RotatePassword(
+        WebApplicationBuilder builder,
+        Func<CancellationToken, ValueTask<string>> getPassword
+    )
+    {
+        // begin-snippet: rotate-password
+        builder
+            .Services.AddIridium()
+            .UsePostgreSql("Host=db;Database=shop;Username=shop", source =>
+                source.UsePeriodicPasswordProvider(
+                    (_, cancellationToken) => getPassword(cancellationToken),
+                    successRefreshInterval: TimeSpan.FromMinutes(10),
+                    failureRefreshInterval: TimeSpan.FromSeconds(5)
+                )
+            );
+        // end-snippet
+    }
+
+    public static void MapProbes(WebApplicationBuilder builder)
+    {
+        // begin-snippet: probes
+        builder.Services.AddHealthChecks().AddIridium();
+
+        var app = builder.Build();
+        app.MapHealthChecks("/health/live", new() { Predicate = _ => false });
+        app.MapHealthChecks("/health/ready");
+        // end-snippet
+    }
+
     public static void UseSeedNodes(WebApplicationBuilder builder, string connectionString)
     {
         // begin-snippet: seed-nodes
