@@ -44,7 +44,9 @@ public sealed class CodeModeHost : IAsyncDisposable
     )
     {
         ArgumentNullException.ThrowIfNull(configure);
-        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(
+            new() { EnvironmentName = Environment.GetEnvironmentVariable("DOTNET_ENVIRONMENT") }
+        );
         configure(builder.Services.AddIridium());
         if (!builder.Services.Any(service => service.ServiceType == typeof(ILoggerProvider)))
         {

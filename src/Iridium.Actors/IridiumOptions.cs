@@ -337,6 +337,8 @@ public sealed class StoreOptions
 /// <summary>The worker processes in which programs run. See <see cref="TenantIsolation"/>.</summary>
 public sealed class IsolationOptions
 {
+    private Confinement? _confinement;
+
     /// <summary>
     /// Where the programs of a tenant run, unless it has a setting of its own: <c>dedicated</c> (a worker for each
     /// tenant), <c>shared:NAME</c> (one worker for all), or <c>in-process</c> (the node itself, which is fastest and
@@ -350,9 +352,17 @@ public sealed class IsolationOptions
 
     /// <summary>
     /// What the node does on a system that cannot confine its workers (Linux can). With <c>required</c> it does not
-    /// start, and with <c>preferred</c> it logs a warning.
+    /// start, and with <c>preferred</c> it logs a warning. In an application whose environment is not
+    /// <c>Development</c>, the default is <c>required</c>.
     /// </summary>
-    public Confinement Confinement { get; set; }
+    public Confinement Confinement
+    {
+        get => _confinement ?? Confinement.Preferred;
+        set => _confinement = value;
+    }
+
+    /// <summary>Whether <see cref="Confinement"/> has been set.</summary>
+    internal bool HasConfinement => _confinement is not null;
 
     /// <summary>
     /// The CPU time that a worker may spend on one step of a program before it is ended. A plan, a restore or a search

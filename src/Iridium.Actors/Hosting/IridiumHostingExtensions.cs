@@ -45,6 +45,7 @@ public static partial class IridiumHostingExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         OptionsBuilder<IridiumOptions> options = services.AddOptions<IridiumOptions>().ValidateOnStart();
+        ConfinementDefault.AddTo(services);
         if (configure is not null)
             options.Configure(configure);
         services.TryAddEnumerable(

@@ -55,6 +55,7 @@ internal sealed class NodeFactory(ClientContext clients, ILogger logger, IServic
 
     public void Start(ActorSystem system)
     {
+        RequireConfinement();
         var membership = new ClusterMembership(system, _options.Node, clients.Host.Names);
         var cluster = new ClusterBinding(
             membership,
@@ -76,8 +77,6 @@ internal sealed class NodeFactory(ClientContext clients, ILogger logger, IServic
         NodeServices node = Start(system, cluster);
         system.RegisterOnTermination(node.Workers.Dispose);
         AddShutdownTasks(system, node, cluster.IsDowningProvider);
-        if (_options.Isolation.Confinement == Confinement.Required)
-            RequireConfinement(node);
         if (node.Session.IsConfigured)
             _ = Task.Run(() => ContractCheck.WatchAsync(clients));
     }
@@ -197,13 +196,20 @@ internal sealed class NodeFactory(ClientContext clients, ILogger logger, IServic
     }
 
     /// <summary>Starts a worker, which is the only way to learn whether this system confines one.</summary>
-    private static void RequireConfinement(NodeServices node)
+    /// <remarks>A node that runs programs in process by default learns it when a tenant first needs a worker.</remarks>
+    private void RequireConfinement()
     {
-        WorkerKey key = node.Tenants[ProgramId.DefaultTenant].WorkerFor(TenantIsolation.Dedicated);
-        if (node.Workers.ProbeAsync(key).GetAwaiter().GetResult() is { } lost)
-            throw new NodeUnavailableException(
-                $"The node does not start, because its first worker has ended: {lost.Reason}."
-            );
+        IsolationOptions isolation = _options.Isolation;
+        if (isolation.Confinement != Confinement.Required || isolation.Default == $"{TenantIsolation.InProcess}")
+            return;
+        try
+        {
+            IridiumWorkers.CheckAsync(_options).GetAwaiter().GetResult();
+        }
+        catch (NodeUnavailableException failure)
+        {
+            throw new NodeUnavailableException($"The node does not start. {failure.Message}");
+        }
     }
 
     private static bool HasSeedNodes(ActorSystem system) =>

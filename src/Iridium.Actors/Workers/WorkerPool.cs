@@ -220,7 +220,10 @@ internal sealed class WorkerPool(
             ready.Engine != Engine.Current.ToText()
                 ? "it is another build of Iridium than the node. Restart the node after replacing its files"
             : ready.Unconfined is not null && options.Confinement == Confinement.Required
-                ? $"it cannot be confined, and iridium.isolation.confinement is required: {ready.Unconfined}"
+                ? $"it cannot be confined, because {ready.Unconfined}. Confinement is required, as it is by default in "
+                    + "an application outside the environment Development: a script that broke out of an unconfined "
+                    + "worker would have this process's rights. Run on Linux with seccomp. Or, if you trust all "
+                    + "scripts, set Isolation.Confinement to Preferred (in the tool, --confinement preferred)"
             : null;
         lock (_lock)
         {

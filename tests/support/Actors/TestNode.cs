@@ -64,6 +64,7 @@ internal sealed class TestNode : ITestTenant, IAsyncDisposable, ILoggerProvider,
             options.Node.ListTimeout = Patience;
             options.Isolation.Default = TestIsolation.Default;
             options.Isolation.KeepsSpare = false;
+            options.Isolation.Confinement = Confinement.Preferred;
             configure?.Invoke(options);
         });
         build?.Invoke(iridium);
