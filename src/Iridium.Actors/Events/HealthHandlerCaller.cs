@@ -6,7 +6,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Events;
 
-/// <summary>Gives rows of the inbox to the <see cref="IHealthEventHandler"/>. It is thread-safe.</summary>
+/// <summary>What <c>AddHealthEventHandler</c> has registered. It is a scoped service.</summary>
+internal delegate Task HealthHandler(HealthEvent health, CancellationToken cancellationToken);
+
+/// <summary>Gives rows of the inbox to the <see cref="HealthHandler"/>. It is thread-safe.</summary>
 internal sealed class HealthHandlerCaller(
     IServiceProvider services,
     TimeSpan timeout,
@@ -60,8 +63,8 @@ internal sealed class HealthHandlerCaller(
         AsyncServiceScope scope = services.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
-            var handler = scope.ServiceProvider.GetRequiredService<IHealthEventHandler>();
-            await handler.HandleAsync(health, cancellationToken).ConfigureAwait(false);
+            var handler = scope.ServiceProvider.GetRequiredService<HealthHandler>();
+            await handler(health, cancellationToken).ConfigureAwait(false);
         }
     }
 }

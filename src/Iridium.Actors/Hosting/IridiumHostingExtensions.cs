@@ -1,5 +1,6 @@
 using Akka.Hosting;
 using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Events;
 using Iridium.Actors.Hosting;
 using Iridium.Actors.HostModules;
 using Iridium.Actors.Node;
@@ -255,6 +256,41 @@ public static partial class IridiumHostingExtensions
     ) => builder.AddRecipe(name, version, new ProgramSource(source, $"{name}.py"), expireAfter);
 
     /// <summary>
+    /// Offers the script in a file to all tenants, with the modules and packages that it imports from its folder. See
+    /// <see cref="AddRecipe(IIridiumBuilder, string, int, ProgramSource, TimeSpan?)"/>.
+    /// </summary>
+    /// <param name="builder">The builder.</param>
+    /// <param name="name">The recipe's name, which is also that of its deployments.</param>
+    /// <param name="version">From 1. Raise it whenever the script or one of its modules changes.</param>
+    /// <param name="path">The file. A relative path starts at <see cref="AppContext.BaseDirectory"/>.</param>
+    /// <param name="expireAfter">The <see cref="DeployOptions.ExpireAfter"/> of new installations.</param>
+    /// <returns>The builder.</returns>
+    /// <exception cref="ArgumentException">The name is invalid or taken, or the version is below 1.</exception>
+    /// <exception cref="IOException">A file is missing or cannot be read.</exception>
+    public static IIridiumBuilder AddRecipeFile(
+        this IIridiumBuilder builder,
+        string name,
+        int version,
+        string path,
+        TimeSpan? expireAfter = null
+    )
+    {
+        ArgumentException.ThrowIfNullOrEmpty(path);
+        string file = Path.GetFullPath(path, AppContext.BaseDirectory);
+        if (!File.Exists(file))
+            throw new FileNotFoundException(
+                $"The recipe '{name}' has no file at {file}. Check the path, and set CopyToOutputDirectory for the "
+                    + "file in the project.",
+                file
+            );
+        var source = new ProgramSource(File.ReadAllText(file), Path.GetFileName(file))
+        {
+            Files = PythonDependencies.None.Collect(file),
+        };
+        return builder.AddRecipe(name, version, source, expireAfter);
+    }
+
+    /// <summary>
     /// Declares a rate limit for the whole cluster. Host functions name it in
     /// <see cref="HostFunctionOptions.RateLimit"/>. What an operator sets for the same name replaces it.
     /// </summary>
@@ -298,20 +334,37 @@ public static partial class IridiumHostingExtensions
     }
 
     /// <summary>Sets the one handler that gets the health events of all tenants, each at least once.</summary>
-    /// <typeparam name="T">The class. It is created in a new scope for each event.</typeparam>
+    /// <typeparam name="TService">
+    /// The service that the handler needs, such as one that sends mail. It is resolved in a new scope for each event.
+    /// For several services, use <see cref="IServiceProvider"/>.
+    /// </typeparam>
     /// <param name="builder">The builder.</param>
+    /// <param name="handler">
+    /// Handles an event. Its token signals that <see cref="LimitOptions.HostCallTimeout"/> has passed.
+    /// </param>
     /// <returns>The builder.</returns>
-    /// <remarks>Not every node needs it. While none that has it is running, the events wait in the store.</remarks>
+    /// <remarks>
+    /// After an exception or a crash, the handler is called again with the same <see cref="HealthEvent.Id"/>, and the
+    /// later events of that deployment wait. Other events arrive concurrently. Not every node needs the handler: while
+    /// none that has it is running, the events wait in the store. If more than 10,000 of one deployment wait, the node
+    /// drops the oldest, and logs a warning.
+    /// </remarks>
     /// <exception cref="InvalidOperationException">A handler has been registered already.</exception>
-    public static IIridiumBuilder AddHealthEventHandler<T>(this IIridiumBuilder builder)
-        where T : class, IHealthEventHandler
+    public static IIridiumBuilder AddHealthEventHandler<TService>(
+        this IIridiumBuilder builder,
+        Func<HealthEvent, TService, CancellationToken, Task> handler
+    )
+        where TService : notnull
     {
         ArgumentNullException.ThrowIfNull(builder);
-        if (builder.Services.Any(service => service.ServiceType == typeof(IHealthEventHandler)))
+        ArgumentNullException.ThrowIfNull(handler);
+        if (builder.Services.Any(service => service.ServiceType == typeof(HealthHandler)))
             throw new InvalidOperationException(
-                $"An application has one {nameof(IHealthEventHandler)}. Call {typeof(T).Name} from the existing one."
+                "An application has one handler of health events. Add this one's code to the existing handler."
             );
-        builder.Services.AddScoped<IHealthEventHandler, T>();
+        builder.Services.AddScoped<HealthHandler>(scope =>
+            (health, cancellationToken) => handler(health, scope.GetRequiredService<TService>(), cancellationToken)
+        );
         return builder;
     }
 

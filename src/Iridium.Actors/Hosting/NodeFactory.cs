@@ -89,9 +89,7 @@ internal sealed class NodeFactory(ClientContext clients, ILogger logger, IServic
             .GetRequiredService<NodePorts>()
             .PublishTo(ports => membership.UpdateProfile(profile => profile with { Ports = ports }));
         ProgramStore? store = services.GetRequiredService<ConfiguredStore>().Store;
-        bool hasHandler = services
-            .GetRequiredService<IServiceProviderIsService>()
-            .IsService(typeof(IHealthEventHandler));
+        bool hasHandler = services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(HealthHandler));
         store?.HealthNotices.HasHandler = hasHandler;
         store?.Leases.Recipes = clients.Recipes.Versions;
         store?.DefaultMaxStoredBytes = _options.Limits.MaxStoredBytesPerTenant;

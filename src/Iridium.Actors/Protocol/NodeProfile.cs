@@ -31,7 +31,7 @@ internal sealed record NodeProfile(long Id, string Alias, ImmutableArray<string>
     /// <summary>Its <see cref="NodePorts"/>.</summary>
     public ImmutableArray<int> Ports { get; init; } = [];
 
-    /// <summary>Whether its application has an <see cref="IHealthEventHandler"/>.</summary>
+    /// <summary>Whether its application has a handler of health events.</summary>
     public bool HasHealthHandler { get; init; }
 
     public bool HasClusterStore => StoreId is not null && StoreId == ClusterStoreId;

@@ -1,7 +1,6 @@
 using Iridium.Actors;
 using Iridium.AspNetCore;
 using Iridium.Dashboard;
-using Iridium.Palladium;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddSingleton<IMessageSender, LogMessageSender>();
@@ -12,9 +11,15 @@ builder
     .AddHostModule<Buyers>("buyers")
     .AddHostModule<Owner>("owner")
     // When you change a script, raise its version. The shops that have installed it then get the new code.
-    .AddRecipe("rules", version: 1, ReadScript("rules.py"))
-    .AddRecipe("digest", version: 1, ReadScript("digest.py"))
-    .AddHealthEventHandler<FailureMail>();
+    .AddRecipeFile("rules", version: 1, "Scripts/rules.py")
+    .AddRecipeFile("digest", version: 1, "Scripts/digest.py")
+    .AddHealthEventHandler<IMessageSender>(
+        async (health, sender, _) =>
+        {
+            if (health.Type == HealthEvent.Failing)
+                await sender.SendAsync($"the owner of {health.Tenant}", $"{health.Deployment} is failing.", health.Id);
+        }
+    );
 builder.Services.AddHealthChecks().AddIridium();
 
 var app = builder.Build();
@@ -52,10 +57,3 @@ buyers.MapDelete("/", (string shop, string buyer, IIridiumAdmin iridium) =>
 );
 
 app.Run();
-
-// This includes the modules and packages that the script imports from its folder. Name other files in Data.
-static ProgramSource ReadScript(string file)
-{
-    string path = Path.Combine(AppContext.BaseDirectory, "Scripts", file);
-    return new(File.ReadAllText(path), file) { Files = new PythonDependencies { Data = [] }.Collect(path) };
-}

@@ -11,21 +11,6 @@ public sealed class Mail(MailServer server)
     public void Send(string text, IdempotencyKey key) => server.Send(key.ToString(), key.Tenant, text);
 }
 
-/// <summary>Tells a company when one of its automations starts to fail.</summary>
-public sealed class FailureMail(MailServer server) : IHealthEventHandler
-{
-    public Task HandleAsync(HealthEvent health, CancellationToken cancellationToken)
-    {
-        if (health.Type == HealthEvent.Failing)
-            server.Send(
-                $"{health.Tenant}/{health.Id}",
-                health.Tenant,
-                $"The automation {health.Deployment} is failing."
-            );
-        return Task.CompletedTask;
-    }
-}
-
 /// <summary>Stands in for a mail service, and writes to the log. It ignores a repeated idempotency key.</summary>
 public sealed partial class MailServer(ILogger<MailServer> logger)
 {
@@ -38,6 +23,14 @@ public sealed partial class MailServer(ILogger<MailServer> logger)
     {
         if (_sent.TryAdd(key, (company, text)))
             LogMail(company, text);
+    }
+
+    /// <summary>Tells a company when one of its automations starts to fail.</summary>
+    public Task ReportAsync(HealthEvent health)
+    {
+        if (health.Type == HealthEvent.Failing)
+            Send($"{health.Tenant}/{health.Id}", health.Tenant, $"The automation {health.Deployment} is failing.");
+        return Task.CompletedTask;
     }
 
     [LoggerMessage(LogLevel.Warning, "Mail to {Company}: {Text}")]

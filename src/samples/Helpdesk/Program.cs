@@ -32,9 +32,9 @@ builder
     .AddHostModule<Crm>("crm", _ => new() { RateLimit = "crm", Retry = new() })
     .AddHostModule<Mail>("mail")
     .AddRateLimit("crm", new() { PerSecond = 50, Concurrency = 10 })
-    .AddRecipe("rules", version: 1, ReadScript("rules.py"), expireAfter: TimeSpan.FromDays(30))
-    .AddRecipe("digest", version: 1, ReadScript("digest.py"))
-    .AddHealthEventHandler<FailureMail>()
+    .AddRecipeFile("rules", version: 1, "Scripts/rules.py", expireAfter: TimeSpan.FromDays(30))
+    .AddRecipeFile("digest", version: 1, "Scripts/digest.py")
+    .AddHealthEventHandler<MailServer>((health, mail, _) => mail.ReportAsync(health))
     .UseCluster(builder.Configuration["NodeAddress"] ?? "127.0.0.1");
 
 // end-snippet
@@ -86,5 +86,3 @@ app.MapPost("/sign-in/{company:regex(^[a-zA-Z0-9-]+$):maxlength(64)}", async (st
 await using (AsyncServiceScope scope = app.Services.CreateAsyncScope())
     await scope.ServiceProvider.GetRequiredService<HelpdeskDb>().Database.EnsureCreatedAsync();
 app.Run();
-
-static string ReadScript(string file) => File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Scripts", file));

@@ -241,7 +241,7 @@ public sealed class HealthEventTests : EventTest
 
     private Task<TestNode> StartWithHandlerAsync(Func<HealthEvent, Task> handle) =>
         StartAsync(Database.Location, build: iridium =>
-            iridium.AddHealthEventHandler<Handler>().Services.AddSingleton(handle)
+            iridium.AddHealthEventHandler<IServiceProvider>((health, _, _) => handle(health))
         );
 
     private async Task<ProgramHandle> FailAsync(string key, string function)
@@ -259,10 +259,5 @@ public sealed class HealthEventTests : EventTest
             await Store.Health.SweepAsync(Host.Services.Clock.Now);
         List<LoggedEvent> log = await Client.ForTenant(tenant).ListEventsAsync().ToListAsync();
         return string.Join(' ', log.Select(one => one.Type.Split('.')[^1]));
-    }
-
-    public sealed class Handler(Func<HealthEvent, Task> handle) : IHealthEventHandler
-    {
-        public Task HandleAsync(HealthEvent health, CancellationToken cancellationToken) => handle(health);
     }
 }

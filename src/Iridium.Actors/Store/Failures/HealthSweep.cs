@@ -158,7 +158,7 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
         SqlStatement dropped = HealthNotices.Add(transaction, tenant, published);
         await transaction.FlushAsync();
         if (dropped.Changes > 0)
-            logger.HealthEventMissed(name, "the application, because too many wait. Check its IHealthEventHandler.");
+            logger.HealthEventMissed(name, "the application, because too many wait. Check its event handler.");
         store.Database.Storage.Add(name, storedBytes: 0, EventLog.RowBytes + published.CalculateSize());
         return true;
     }

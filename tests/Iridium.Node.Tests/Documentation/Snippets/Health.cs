@@ -59,25 +59,20 @@ public sealed class Health
         IridiumTestHost.StartAsync(services =>
         {
             services.AddSingleton(_mailer);
+            IIridiumBuilder iridium = services.AddIridium();
             // begin-snippet: health-registration
-            services.AddIridium().AddHealthEventHandler<HealthMail>();
+            iridium.AddHealthEventHandler<Mailer>(
+                (health, mailer, _) =>
+                    health.Type switch
+                    {
+                        HealthEvent.Failing => mailer.SendAsync(health.Tenant, $"{health.Deployment} has failed."),
+                        HealthEvent.Recovered => mailer.SendAsync(health.Tenant, $"{health.Deployment} works again."),
+                        HealthEvent.NearlyFull => mailer.SendAsync(health.Tenant, "Your storage is nearly full."),
+                        _ => Task.CompletedTask,
+                    }
+            );
             // end-snippet
         });
-
-    // begin-snippet: health-handler
-    public sealed class HealthMail(Mailer mailer) : IHealthEventHandler
-    {
-        public Task HandleAsync(HealthEvent health, CancellationToken cancellationToken) =>
-            health.Type switch
-            {
-                HealthEvent.Failing => mailer.SendAsync(health.Tenant, $"{health.Deployment} has failed."),
-                HealthEvent.Recovered => mailer.SendAsync(health.Tenant, $"{health.Deployment} works again."),
-                HealthEvent.NearlyFull => mailer.SendAsync(health.Tenant, "Your storage is nearly full."),
-                _ => Task.CompletedTask,
-            };
-    }
-
-    // end-snippet
 
     public sealed class Mailer
     {

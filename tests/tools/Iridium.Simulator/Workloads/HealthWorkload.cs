@@ -89,7 +89,7 @@ internal sealed class HealthWorkload(Simulation world, Clients clients) : Worklo
     }
 
     /// <summary>It takes time, so that its node can crash in it.</summary>
-    public sealed class Handler(Simulation world, SimulatedNode node) : IHealthEventHandler
+    public sealed class Handler(Simulation world, SimulatedNode node)
     {
         public async Task HandleAsync(HealthEvent health, CancellationToken cancellationToken)
         {

@@ -251,7 +251,12 @@ internal sealed class SimulatedNode : ILogger
         services.AddSingleton<INotebookToolProvider>(_world.Host);
         // The first node usually coordinates, and has no handler. Of the others, one can stay without the store.
         if (Alias != "node1" || _world.Settings.Nodes < 3)
-            services.AddSingleton<IHealthEventHandler>(new Workloads.HealthWorkload.Handler(_world, this));
+        {
+            services.AddSingleton(new Workloads.HealthWorkload.Handler(_world, this));
+            iridium.AddHealthEventHandler<Workloads.HealthWorkload.Handler>(
+                (health, handler, cancellationToken) => handler.HandleAsync(health, cancellationToken)
+            );
+        }
         return services.BuildServiceProvider();
     }
 

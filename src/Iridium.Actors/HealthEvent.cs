@@ -2,21 +2,9 @@ using System.Text.Json;
 
 namespace Iridium.Actors;
 
-/// <summary>Receives the health events of all tenants. Register it with <c>AddHealthEventHandler</c>.</summary>
-public interface IHealthEventHandler
-{
-    /// <summary>Handles an event, such as by sending an email to the customer.</summary>
-    /// <param name="health">The event.</param>
-    /// <param name="cancellationToken">Signals that <see cref="LimitOptions.HostCallTimeout"/> has passed.</param>
-    /// <remarks>
-    /// Delivery is at least once. After an exception or a crash, the method is called again with the same
-    /// <see cref="HealthEvent.Id"/>, and the later events of that deployment wait. Other events arrive concurrently.
-    /// If more than 10,000 of one deployment wait, the node drops the oldest, and logs a warning.
-    /// </remarks>
-    Task HandleAsync(HealthEvent health, CancellationToken cancellationToken);
-}
-
-/// <summary>A change in the health of a deployment or a tenant.</summary>
+/// <summary>
+/// A change in the health of a deployment or a tenant. To receive it, call <c>AddHealthEventHandler</c>.
+/// </summary>
 public sealed record HealthEvent
 {
     /// <summary>
