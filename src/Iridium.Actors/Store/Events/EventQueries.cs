@@ -48,7 +48,7 @@ internal sealed class EventQueries(SqlDatabase database)
     /// <summary>Selects the queued runs <c>r</c> that match, with their events <c>e</c>, in their order.</summary>
     public static SqlText Waiting(string tenant, EventQuery query) =>
         $"""
-            FROM iridium_run r {Db.Index("iridium_run_status")} CROSS JOIN iridium_event e
+            FROM iridium_run r {RunTable.IndexOfStatuses(query.Deployment)} CROSS JOIN iridium_event e
             WHERE {IsQueued(tenant, query)} AND r.number > {query.After}
                 AND e.tenant = r.tenant AND e.number = r.event {Matches(query)}
             ORDER BY r.number

@@ -248,15 +248,13 @@ internal sealed class RunTable(SqlDatabase database)
     {
         bool isOfEvents = query.Events is not null || query.EventNumbers is not null;
         bool isInOrder = query.Program is null && !isOfEvents;
-        // Most runs succeed, so the index of statuses leaves those out. With a deployment too, the index of that would
-        // be read to its end to find that none has failed.
+        // Most runs succeed, so the indexes of statuses leave those out.
         bool isByStatus = isInOrder && query.Status is not (null or RunStatus.Succeeded);
         SqlText index =
             isOfEvents ? Db.Index("iridium_run_event")
-            : isByStatus ? Db.Index("iridium_run_status")
+            : isByStatus ? IndexOfStatuses(query.Deployment)
             : SqlText.If(query.OmitsEvents, Db.Index("iridium_run_instance"));
         SqlText number = SqlText.If(isInOrder, $"r.number", $"+r.number");
-        SqlText deployment = SqlText.If(isByStatus, Db.Unindexed("r.deployment"), $"r.deployment");
         SqlText ofEvents = $"AND r.event IN (SELECT e.number {EventQueries.Logged(tenant, query.Events ?? new())})";
         SqlText ofProgram = SqlText.If(query.Program is not null, $"AND r.program = {query.Program}");
         SqlText ofInstance = $"""
@@ -271,7 +269,7 @@ internal sealed class RunTable(SqlDatabase database)
                 AND {ImportTable.IsPublished("r")} AND (r.event IS NOT NULL
                     OR (SELECT {CatalogTable.IsVisible} FROM iridium_program p WHERE p.instance = r.instance))
                 {SqlText.If(query.OmitsEvents, ofInstance, ofProgram)}
-                {SqlText.If(query.Deployment is not null, $"AND {deployment} = {query.Deployment}")}
+                {SqlText.If(query.Deployment is not null, $"AND r.deployment = {query.Deployment}")}
                 {SqlText.If(query.Status is not null, $"AND r.status = {query.Status}")}
                 {SqlText.If(query.Events is not null, ofEvents)}
                 {SqlText.If(query.EventNumbers is not null, $"AND r.event IN {query.EventNumbers ?? []}")}
@@ -310,13 +308,16 @@ internal sealed class RunTable(SqlDatabase database)
     public Task<long> CountUnfinishedAsync(string tenant, string deployment) =>
         database.FindAsync<long>(
             $"""
-            SELECT COUNT(*) FROM iridium_run r {Db.Index("iridium_run_status")}
+            SELECT COUNT(*) FROM iridium_run r {IndexOfStatuses(deployment)}
             WHERE tenant = {TenantTable.IdOf(tenant)} AND status IN ('queued', 'running', 'waiting')
-                AND status <> 'succeeded' AND {Db.Unindexed("deployment")} = {deployment} AND {ImportTable.IsPublished(
-                "r"
-            )}
+                AND status <> 'succeeded' AND deployment = {deployment} AND {ImportTable.IsPublished("r")}
             """
         );
+
+    /// <summary>Chooses the index of a query by status. The query must exclude succeeded runs.</summary>
+    /// <param name="deployment">The deployment that the query selects; null for all of the tenant.</param>
+    public static SqlText IndexOfStatuses(string? deployment) =>
+        deployment is null ? Db.Index("iridium_run_status") : Db.Index("iridium_run_deployment_status");
 
     /// <summary>Returns the assignments that cancel an unfinished run, and dismiss a failed one.</summary>
     private static SqlText Closed(string reason, SqlText now) =>

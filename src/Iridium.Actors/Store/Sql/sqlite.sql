@@ -665,6 +665,9 @@ CREATE TABLE iridium_run (
 CREATE INDEX iridium_run_deployment ON iridium_run (tenant, deployment, number);
 -- The runs that have a status. Most succeed, so those are found by the primary key.
 CREATE INDEX iridium_run_status ON iridium_run (tenant, status, number) WHERE status <> 'succeeded';
+-- The same for one deployment, without reading the backlog of the others.
+CREATE INDEX iridium_run_deployment_status ON iridium_run (tenant, deployment, status, number)
+    WHERE status <> 'succeeded';
 -- The runs of an event, and the oldest runs that have none.
 CREATE INDEX iridium_run_event ON iridium_run (tenant, event, number);
 -- The runs that a program's end cancels, or that a dismissal or a deletion changes.

@@ -133,11 +133,11 @@ internal sealed class DeploymentStates(SqlDatabase database)
     {
         List<long> page = await transaction.QueryAsync<long>(
             $"""
-            SELECT p.instance FROM iridium_run r {Db.Index("iridium_run_status")} CROSS JOIN iridium_program p
+            SELECT p.instance FROM iridium_run r {RunTable.IndexOfStatuses(
+                pause.Deployment
+            )} CROSS JOIN iridium_program p
             WHERE r.tenant = {pause.Tenant} AND r.status = 'failed' AND r.status <> 'succeeded'
-                AND {Db.Unindexed(
-                "r.deployment"
-            )} = {pause.Deployment} AND +r.event IS NOT NULL AND p.instance = r.instance
+                AND r.deployment = {pause.Deployment} AND +r.event IS NOT NULL AND p.instance = r.instance
                 AND p.unobserved_failures > p.dismissed_failures AND {ImportTable.IsPublished("p")} LIMIT {Page}
             """
         );
