@@ -17,6 +17,9 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
 {
     public string Tenant => tenant;
 
+    /// <summary>Compiles in place of the tenant's worker, if set. No source of a tenant may reach it.</summary>
+    public TenantTools? Compiler { get; init; }
+
     public ClientContext Context => context;
 
     /// <summary>The host functions of this node, whatever the tenant is granted.</summary>
@@ -219,7 +222,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     {
         ProgramSource.Validate(source);
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
-        TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
+        TenantTools tools = Compiler ?? await node.ToolsOfAsync(tenant).ConfigureAwait(false);
         HostFunctions host = await GetGrantedAsync(grants, cancellationToken).ConfigureAwait(false);
         CompilationResult compiled = await tools.CompileAsync(source, host, cancellationToken).ConfigureAwait(false);
         if (compiled.Connections.IsEmpty)

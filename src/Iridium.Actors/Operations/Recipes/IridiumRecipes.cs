@@ -1,13 +1,15 @@
 using System.Runtime.CompilerServices;
 using Iridium.Actors.Node;
 using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
 
 namespace Iridium.Actors.Operations;
 
 /// <summary>Lists and installs recipes for one tenant.</summary>
-internal sealed class IridiumRecipes(string tenant, ClientContext context)
+/// <param name="compiler">Compiles the recipes; null for the tenant's own worker.</param>
+internal sealed class IridiumRecipes(string tenant, ClientContext context, TenantTools? compiler = null)
 {
-    private readonly IridiumClient _client = new(tenant, context);
+    private readonly IridiumClient _client = new(tenant, context) { Compiler = compiler };
 
     /// <inheritdoc cref="IIridiumTenants.ListBehindRecipeAsync"/>
     public static async IAsyncEnumerable<Deployment> ListBehindAsync(

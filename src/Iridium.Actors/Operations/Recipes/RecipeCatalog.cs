@@ -75,14 +75,20 @@ internal sealed class RecipeCatalog(IReadOnlyList<RegisteredRecipe> recipes)
         Task<CompiledRecipe[]>? compiling;
         lock (_lock)
         {
-            _tools ??= new TenantTools(node.Workers, new Tenant(JobRecord.AllTenants, node.Options, node.Environment));
             if (!_compiled.TryGetValue(host, out compiling) || compiling.IsFaulted || compiling.IsCanceled)
             {
-                compiling = CompileAllAsync(node, _tools, host);
+                compiling = CompileAllAsync(node, ToolsOf(node), host);
                 _compiled.AddOrUpdate(host, compiling);
             }
         }
         return await compiling.ConfigureAwait(false);
+    }
+
+    /// <summary>Returns the worker that belongs to no tenant.</summary>
+    public TenantTools ToolsOf(NodeServices node)
+    {
+        lock (_lock)
+            return _tools ??= new(node.Workers, new Tenant(JobRecord.AllTenants, node.Options, node.Environment));
     }
 
     private async Task<CompiledRecipe[]> CompileAllAsync(NodeServices node, TenantTools tools, HostFunctions host)

@@ -2,6 +2,7 @@ using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Jobs;
 using Iridium.Actors.Node;
 using Iridium.Actors.Store;
+using Iridium.Actors.Tenants;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.Operations;
@@ -125,14 +126,24 @@ internal sealed class RolloutStep(
         return current.WithdrawnRecipeVersion >= _recipe.Version ? current.WithdrawnRecipeVersion : null;
     }
 
-    private Task<Deployment> DeployAsync(Installation installation, CancellationToken cancellationToken)
+    private async Task DeployAsync(Installation installation, CancellationToken cancellationToken)
     {
         var options = new DeployOptions { ExpectedVersion = installation.Version, HidesEvents = true };
-        var recipes = new IridiumRecipes(installation.Tenant, context);
-        return node.Requests.RunInBackgroundAsync(
-            context.RequestsOf(installation.Tenant),
-            () => recipes.DeployAsync(context.Recipes.Get(_recipe.Name), options, cancellationToken),
-            cancellationToken: cancellationToken
-        );
+        // A tenant's new managed worker would spend 0.85 s of CPU time on starting its compiler (benchmark `recipes`).
+        // But functions that are supplied for one tenant can come from that tenant, and must stay in its own worker.
+        HostFunctions host = await node
+            .Hosts.GetAsync(node.Tenants[installation.Tenant])
+            .AsTask()
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
+        TenantTools? compiler = host == node.Host ? context.Recipes.ToolsOf(node) : null;
+        var recipes = new IridiumRecipes(installation.Tenant, context, compiler);
+        await node
+            .Requests.RunInBackgroundAsync(
+                context.RequestsOf(installation.Tenant),
+                () => recipes.DeployAsync(context.Recipes.Get(_recipe.Name), options, cancellationToken),
+                cancellationToken: cancellationToken
+            )
+            .ConfigureAwait(false);
     }
 }
