@@ -1,3 +1,4 @@
+using System.Globalization;
 using Cronos;
 using NodaTime;
 using NodaTime.TimeZones;
@@ -42,9 +43,32 @@ internal sealed record Timetable(string Expression, string Zone, long Interval)
         }
         catch (Exception invalid) when (invalid is FormatException or ArgumentException or MissingSeedException)
         {
-            return $"the cron expression '{Expression}' is invalid: {invalid.Message} "
-                + "The fields are minute, hour, day, month and weekday, as in '0 9 * * 1-5'";
+            return FindNumberOutOfRange()
+                ?? $"the cron expression '{Expression}' is invalid: {invalid.Message} "
+                    + "The fields are minute, hour, day, month and weekday, as in '0 9 * * 1-5'";
         }
+    }
+
+    /// <summary>Such a number often comes from a setting, whose user has never seen the expression.</summary>
+    private string? FindNumberOutOfRange()
+    {
+        (string Name, int Min, int Max)[] ranges =
+        [
+            ("minute", 0, 59),
+            ("hour", 0, 23),
+            ("day of the month", 1, 31),
+            ("month", 1, 12),
+            ("weekday", 0, 7),
+        ];
+        string[] fields = Expression.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
+        if (fields.Length != ranges.Length)
+            return null;
+        foreach ((string field, (string name, int min, int max)) in fields.Zip(ranges))
+        {
+            if (long.TryParse(field, CultureInfo.InvariantCulture, out long number) && (number < min || number > max))
+                return $"the {name} must be from {min} to {max}, and not {field} (cron '{Expression}')";
+        }
+        return null;
     }
 
     /// <summary>Returns the next occurrence, or null. It passes over those that have been missed.</summary>

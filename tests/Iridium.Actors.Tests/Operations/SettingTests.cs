@@ -183,7 +183,8 @@ public sealed class SettingTests : EventTest
     }
 
     [Theory]
-    [InlineData("HOUR", 25, "the cron expression '0 25 * * *' is invalid")]
+    [InlineData("HOUR", 25, "the hour must be from 0 to 23, and not 25")]
+    [InlineData("HOUR", -1, "the hour must be from 0 to 23, and not -1")]
     [InlineData("ZONE", "Mars/Base", "there is no time zone 'Mars/Base'")]
     [InlineData("MINUTES", 0, "every= must be a positive")]
     public async Task A_value_that_makes_a_schedule_invalid_is_rejected(string name, object value, string reason)
