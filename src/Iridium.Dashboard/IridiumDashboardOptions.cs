@@ -43,6 +43,9 @@ public sealed partial class IridiumDashboardOptions
     /// </summary>
     public string? AccentColor { get; init; }
 
+    /// <summary>Says why the automations are not complete yet, as while the demo starts; null if they are.</summary>
+    internal Func<string?> FindStartupNotice { get; init; } = () => null;
+
     /// <summary>A scheme, a host and a port. Anything more would change the meaning of a security policy.</summary>
     [GeneratedRegex(@"\Ahttps?://([A-Za-z0-9.-]+|\[[0-9A-Fa-f:]+\])(:[0-9]{1,5})?\z")]
     private static partial Regex Origin { get; }

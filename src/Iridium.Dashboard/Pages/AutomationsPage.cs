@@ -12,6 +12,11 @@ internal static class AutomationsPage
 
     public static async Task<Html> RenderListAsync(Visit visit)
     {
+        if (visit.Site.Options.FindStartupNotice() is { } notice)
+        {
+            Html starting = $"{TitleBar("Automations", None, None)}{Notice($"{notice}")}";
+            return Layout.Render(visit, "Automations", "automations", starting, isLive: true);
+        }
         int skip = visit.Count("skip") ?? 0;
         List<Deployment> found = await visit
             .Client.ListDeploymentsAsync(visit.Cancellation)

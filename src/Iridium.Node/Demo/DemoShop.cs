@@ -87,11 +87,13 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster, Can
 
     /// <summary>Opens the shop, and places further orders until it is cancelled.</summary>
     /// <param name="report">Receives what the user should read.</param>
-    public async Task RunAsync(Action<string> report)
+    /// <param name="onStarted">Called when the shop has opened, or has failed to.</param>
+    public async Task RunAsync(Action<string> report, Action onStarted)
     {
         try
         {
             int placed = await OpenAsync();
+            onStarted();
             report(
                 "The demo shop is open, and orders are coming in. In the dashboard, try another minimum for its "
                     + "vouchers, and repair the orders that were charged and never shipped."
@@ -100,6 +102,7 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster, Can
         }
         catch (Exception failure) when (failure is IridiumException or Palladium.PythonException)
         {
+            onStarted();
             if (!stopping.IsCancellationRequested)
                 report($"The demo shop could not open: {failure.Message}");
         }

@@ -42,11 +42,13 @@ internal sealed class EndpointServer(WebApplication application) : IAsyncDisposa
     /// <param name="node">The services of the node's own host.</param>
     /// <param name="http">A listening socket.</param>
     /// <param name="remote">A listening socket; null if there is no remote shell.</param>
+    /// <param name="findStartupNotice">See <see cref="IridiumDashboardOptions.FindStartupNotice"/>.</param>
     public static async Task<EndpointServer> StartAsync(
         IServiceProvider node,
         Socket http,
         Socket? remote,
-        RemoteShell shell
+        RemoteShell shell,
+        Func<string?> findStartupNotice
     )
     {
         var security = node.GetRequiredService<HttpSecurity>();
@@ -78,7 +80,7 @@ internal sealed class EndpointServer(WebApplication application) : IAsyncDisposa
         IEndpointConventionBuilder api = application.MapIridiumApi();
         IEndpointConventionBuilder dashboard = application.MapIridiumDashboard(
             "/",
-            new IridiumDashboardOptions { AllowsTokenSignIn = true }
+            new IridiumDashboardOptions { AllowsTokenSignIn = true, FindStartupNotice = findStartupNotice }
         );
         IEndpointConventionBuilder mcp = application.MapIridiumMcp(
             options: McpOptionsOf(node.GetRequiredService<NodeSettings>())

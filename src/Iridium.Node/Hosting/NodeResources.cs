@@ -14,6 +14,8 @@ internal sealed class NodeResources : IDisposable
     {
         var folder = DataDirectory.Open(options, variable);
         Folder = folder.Path;
+        if (options.IsDemo)
+            DemoNotice = "The demo shop is starting. Its automations appear here when it has its first orders.";
         // Daemons often start side by side, and then have no core to spare.
         Startup = options.DaemonMode ? null : StartupProfile.Start(Folder);
         bool isRedirected = Console.IsInputRedirected || Console.IsOutputRedirected;
@@ -52,6 +54,9 @@ internal sealed class NodeResources : IDisposable
 
     /// <summary>The messages to show at startup, in order.</summary>
     public List<string> Notes { get; } = [];
+
+    /// <summary>What the page of automations says until the demo's shop has opened; otherwise null.</summary>
+    public string? DemoNotice { get; set; }
 
     public void Dispose()
     {

@@ -106,7 +106,7 @@ internal sealed class NodeService(
         var shell = new RemoteShell(ShellOptions.From(system.Settings.Config).Remote, screen => sessions.Open(screen));
         // The sockets already queue connections, so an interactive node can show its prompt before ASP.NET Core starts.
         var endpoints = new Lazy<Task<EndpointServer>>(() =>
-            Task.Run(() => EndpointServer.StartAsync(services, http, remote, shell))
+            Task.Run(() => EndpointServer.StartAsync(services, http, remote, shell, () => resources.DemoNotice))
         );
         try
         {
@@ -186,7 +186,7 @@ internal sealed class NodeService(
             session = sessions.Open(screen, firstLine);
         await startEndpoints();
         resources.Startup?.Dispose();
-        _ = demo?.RunAsync(Report);
+        _ = demo?.RunAsync(Report, onStarted: () => resources.DemoNotice = null);
 
         await Task.WhenAny(screen.Closed, Task.Delay(Timeout.Infinite, stopping));
         if (screen.Closed.IsCompleted)
