@@ -10,7 +10,7 @@ namespace Iridium.Dashboard.Pages;
 /// <remarks>
 /// Each query follows an index and has a limit. What needs the tenant's worker is loaded by the script afterward.
 /// </remarks>
-internal sealed class ActivityPage(Visit visit, List<Deployment> automations)
+internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IReadOnlyList<Recipe> recipes)
 {
     /// <summary>The automations that the filter offers, and that can explain why an event has no run.</summary>
     private const int MaxAutomations = 200;
@@ -31,7 +31,8 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations)
             .Client.ListDeploymentsAsync(visit.Cancellation)
             .Take(MaxAutomations)
             .ToListAsync(visit.Cancellation);
-        return await new ActivityPage(visit, automations).RenderAsync();
+        IReadOnlyList<Recipe> recipes = await visit.Client.ListRecipesAsync(visit.Cancellation);
+        return await new ActivityPage(visit, automations, recipes).RenderAsync();
     }
 
     public static async Task<Html> RenderDataAsync(Visit visit)
@@ -66,6 +67,16 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations)
         return Layout.Render(visit, name ?? "Activity", "activity", content, isLive: true);
     }
 
+    private string TitleOf(string name) =>
+        automations.Find(one => one.Name == name) is { } found ? AutomationView.TitleOf(found, recipes) : name;
+
+    /// <summary>Names an event. The subject of a report of health is the automation that it is about.</summary>
+    private Html HeadlineOf(LoggedEvent logged)
+    {
+        string subject = logged.Subject ?? "";
+        return RunView.HeadlineOf(logged.Type, EventNames.IsSystem(logged.Type) ? TitleOf(subject) : subject);
+    }
+
     private Html Tenant =>
         When(
             visit.Caller.Tenant != ProgramId.DefaultTenant,
@@ -84,7 +95,7 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations)
     {
         string? automation = visit.Text("automation");
         Html options = Each(automations, one =>
-            $"""<option {When(one.Name == automation, $"selected")}>{one.Name}</option>"""
+            $"""<option value="{one.Name}" {When(one.Name == automation, $"selected")}>{TitleOf(one.Name)}</option>"""
         );
         Html chips = Each(Statuses, status => $"""
                 <a class="chip" href="{visit.LinkWith(("status", status))}"
@@ -144,11 +155,10 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations)
         Html rows = Each(events.Take(ShortPageSize), one =>
         {
             string link = visit.Link("activity", one.Subject is null ? ("event", one.Id) : ("subject", one.Subject));
-            Html title = $"{RunView.TypeOf(one.Type)} <b>{Invisible.Escape(one.Subject ?? "")}</b>";
             Html silence = Each(ExplainSilence(one, runs[one.Number]), why =>
                 $"""<div class="muted clip">{why.Text}</div>"""
             );
-            return Row(one.Number, link, title, $"{Each(runs[one.Number], Brief)}{silence}", one.PublishedAt);
+            return Row(one.Number, link, HeadlineOf(one), $"{Each(runs[one.Number], Brief)}{silence}", one.PublishedAt);
         });
         return List(
             rows,
@@ -190,7 +200,7 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations)
 
     private Html Brief(ListedRun run) =>
         $"""
-            <div class="clip">{RunsPage.StatusOf(run.Run.Status)} {run.Deployment}
+            <div class="clip">{RunsPage.StatusOf(run.Run.Status)} {TitleOf(run.Deployment)}
               <span class="muted">{RunView.SummaryOf(visit, run)}</span></div>
             """;
 
@@ -217,7 +227,7 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations)
         ILookup<long?, ListedRun> runs = await ReadRunsAsync(events);
         List<(DateTimeOffset Time, Html Entry)> entries =
         [
-            .. Enumerable.Reverse(events).Select(one => (one.PublishedAt, Entry(one, runs[one.Number]))),
+            .. Enumerable.Reverse(events).Select(one => (one.PublishedAt, Entry(one, runs[one.Number], IsOvertaken))),
         ];
         // An automation that keeps variables for the subject also has its timers, and calls about it.
         IEnumerable<string> programs = runs.SelectMany(same => same)
@@ -241,6 +251,13 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations)
             <div class="row pager">{earlier}{latest}</div>
             <ol class="story">{Each(entries.OrderBy(one => one.Time), one => one.Entry)}</ol>
             """;
+
+        // Only an event that has arrived after a failure prevents a retry. One that was already waiting does not.
+        bool IsOvertaken(ListedRun run) =>
+            events
+                .Where(one => one.PublishedAt > run.Run.EndedAt)
+                .SelectMany(one => runs[one.Number])
+                .Any(later => later.Program == run.Program && RunView.HasStarted(later));
     }
 
     /// <summary>
@@ -285,10 +302,10 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations)
             RunView.CauseOf(run),
             run.Run.StartedAt,
             None,
-            RunView.Render(visit, run, obstacle: null)
+            RunView.Render(visit, run, TitleOf(run.Deployment), obstacle: null, isOvertaken: false)
         );
 
-    private Html Entry(LoggedEvent logged, IEnumerable<ListedRun> runs)
+    private Html Entry(LoggedEvent logged, IEnumerable<ListedRun> runs, Func<ListedRun, bool> isOvertaken)
     {
         Html data = $"""
             <details class="data" data-once data-source="{visit.Link("event-data", ("number", logged.Number))}">
@@ -304,13 +321,15 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations)
                 : None;
             return $"""<li class="run row silence"><span class="grow muted">{why.Text}</span>{action}</li>""";
         });
-        Html outcomes = $"{Each(runs, run => RunView.Render(visit, run, ObstacleOf(logged, run)))}{silence}";
+        Html outcomes = Each(runs, run =>
+            RunView.Render(visit, run, TitleOf(run.Deployment), ObstacleOf(logged, run), isOvertaken(run))
+        );
         return Entry(
             $"event {logged.Number}",
-            RunView.TypeOf(logged.Type),
+            EventNames.IsSystem(logged.Type) ? HeadlineOf(logged) : RunView.TypeOf(logged.Type),
             logged.PublishedAt,
             EventNames.IsSystem(logged.Type) ? None : data,
-            outcomes
+            $"{outcomes}{silence}"
         );
     }
 
@@ -357,7 +376,7 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations)
                 { Canary: null } when !isLater => "was turned off at the time",
                 _ => "was turned off at the time, or did not handle this event yet",
             };
-            yield return ($"{missed.Name} {why}.", missed);
+            yield return ($"“{TitleOf(missed.Name)}” {why}.", missed);
         }
     }
 }

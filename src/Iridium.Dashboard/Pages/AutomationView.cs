@@ -20,7 +20,21 @@ internal sealed record AutomationView(
             await visit.Client.ListRecipesAsync(visit.Cancellation)
         );
 
-    public string TitleOf(Deployment automation) => RecipeOf(automation)?.Title ?? automation.Name;
+    /// <summary>Returns what every page of the console calls an automation: its recipe's title, or its name.</summary>
+    public static string TitleOf(Deployment automation, IEnumerable<Recipe> recipes) =>
+        recipes.FirstOrDefault(one => one.Name == automation.Recipe)?.Title ?? automation.Name;
+
+    /// <inheritdoc cref="TitleOf(Deployment, IEnumerable{Recipe})"/>
+    public static async Task<string> ReadTitleAsync(Visit visit, string name)
+    {
+        IReadOnlyList<Recipe> recipes = await visit.Client.ListRecipesAsync(visit.Cancellation);
+        if (recipes.All(recipe => recipe.Name != name))
+            return name;
+        Deployment? automation = await visit.Client.GetDeploymentAsync(name, visit.Cancellation);
+        return automation is null ? name : TitleOf(automation, recipes);
+    }
+
+    public string TitleOf(Deployment automation) => TitleOf(automation, Recipes);
 
     /// <param name="isListed">Whether it is one of many, and links to its own page.</param>
     public async Task<Html> RenderAsync(Deployment automation, bool isListed)
@@ -46,13 +60,13 @@ internal sealed record AutomationView(
             """;
         bool hasSettings = isListed && !automation.Settings.IsEmpty;
         Html settings = When(hasSettings, $"""<div class="chips">{SettingsForm.Summary(automation.Settings)}</div>""");
-        // Activity knows an automation by its name, so a recipe's title does not replace that.
-        Html origin = When(automation.Recipe is not null, Badge($"Recipe: {name}", ""));
+        Html origin = When(automation.Recipe is not null, Badge("Recipe", ""));
         string? about = isListed ? null : RecipeOf(automation)?.Description;
         string edit = Visit.Can(IridiumRoles.Deploy) ? "Edit the code" : "View the code";
         return $"""
             <section class="card automation" data-path="{name}" aria-label="{TitleOf(automation)}">
-              <header>{SwitchActions.Render(Visit, automation)}<h2>{heading} {state} {origin}</h2><div class="row">
+              <header>{SwitchActions.Render(Visit, automation, TitleOf(automation))}
+                <h2>{heading} {state} {origin}</h2><div class="row">
                 {(hasSettings ? LinkButton(page, "Settings", "small") : None)}
                 {When(!isListed && automation.Recipe is null, RecipeButton(automation, "Use the recipe…"))}
                 {LinkButton(Visit.Link("activity", ("automation", name)), "Activity", "small")}
@@ -83,6 +97,9 @@ internal sealed record AutomationView(
         trigger switch
         {
             { EventType: "*" } => $"On every event",
+            { EventType: EventNames.Failing } => $"When an automation starts to fail",
+            { EventType: EventNames.Recovered } => $"When an automation has no failed runs left",
+            { EventType: EventNames.NearlyFull } => $"When your storage is nearly full",
             { EventType: { } type } => $"On {RunView.TypeOf(type)}",
             { Every: { } interval } => $"Every {Duration(interval)}",
             _ => $"{DescribeCron(trigger.Cron!)} {Muted(trigger.TimeZone)}",

@@ -14,18 +14,20 @@ internal static class BacktestView
         if (plan.Backtest is not { } backtest)
             return None;
         if (backtest.TotalSubjects == 0)
-            return Notice($"The log has no events for these handlers. Use Run to try a sample.");
+            return Notice($"There are no recent events to try it on. In the editor, Run tries a sample.");
         string? current = backtest.Current is null ? null : $"Version {plan.FromVersion}";
         Html rows = Each(backtest.Compare(), row => $"""
                 <tr><th scope="row">{row.Name}</th>{When(current is not null, $"<td>{row.Current ?? 0:N0}</td>")}
                   <td class="{(row.Current == row.Draft ? "" : "differs")}">{row.Draft:N0}</td></tr>
                 """);
-        Html caveats = PlanView.Rows(backtest.ListCaveats(), "Note", "warn");
+        Html caveats = PlanView.Rows(backtest.ListCaveats().Select(visit.Wording.OfService), "Note", "warn");
         string[] unlisted = [.. backtest.ChangedSubjects.Except(backtest.Timelines.Select(one => one.Subject))];
         string names = string.Join(", ", unlisted.Take(MaxNamed)) + (unlisted.Length > MaxNamed ? ", …" : "");
         string verb = current is null ? "with effects" : "with other effects";
+        if (visit.IsConsole)
+            verb = current is null ? "for which it would have done something" : "would have been handled differently";
         return $"""
-            <div class="backtest"><h3>Backtest of {backtest.Coverage}</h3>
+            <div class="backtest"><h3>{(visit.IsConsole ? "Tried on" : "Backtest of")} {backtest.Coverage}</h3>
             <table><thead><tr><td></td>{When(current is not null, $"<th>{current}</th>")}<th>Draft</th></tr></thead>
               <tbody>{rows}</tbody></table>
             <ul class="plan">{Failures(visit, backtest)}{caveats}</ul>

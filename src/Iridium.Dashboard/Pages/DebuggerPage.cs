@@ -49,6 +49,9 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
         .. BreakpointsOf(visit).Select(one => Parse((string)one.Value!)).OfType<Breakpoint>(),
     ];
 
+    /// <summary>What the reader calls the program.</summary>
+    public required string Name { get; init; }
+
     public static async Task<Html> RenderAsync(Visit visit)
     {
         ProgramDescription? program = await visit.DescribeDebuggedAsync();
@@ -56,13 +59,12 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
         long? needed = visit.Text("do") is "continue" or "failure" or "run"
             ? null
             : visit.Number("end") ?? visit.Number("at");
+        string name = program?.Id.Name ?? "a draft";
+        if (program is not null && visit.IsConsole)
+            name = PlainName(name, await AutomationView.ReadTitleAsync(visit, name.Split('/')[0]));
         Html content = await visit.UseHistoryAsync(program, needed, history =>
-            new DebuggerPage(visit, program, history).Render()
+            new DebuggerPage(visit, program, history) { Name = name }.Render()
         );
-        string name =
-            program is null ? "a draft"
-            : visit.IsConsole ? PlainName(program.Id.Name)
-            : program.Id.Name;
         return Layout.Render(visit, $"Debug {name}", visit.IsConsole ? "activity" : "programs", content);
     }
 
@@ -112,7 +114,6 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
             visit.IsConsole ? "automation" : "program",
             ("name", visit.IsConsole ? program.Deployment : program.Id.Name)
         );
-        string name = visit.IsConsole ? PlainName(program.Id.Name) : program.Id.Name;
         string editor = visit.Link(
             "editor",
             ("name", program.Deployment),
@@ -122,7 +123,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
         bool canEdit = visit.Can(IridiumRoles.Deploy) && program.Deployment.Length > 0;
         return $"""
             <div class="title">
-              <h1><a class="muted" href="{parent}">{name}</a> <span class="muted">/</span> Debugger</h1>
+              <h1><a class="muted" href="{parent}">{Name}</a> <span class="muted">/</span> Debugger</h1>
               <span class="muted">A copy on version {history.Version}.<span
                 class="wide"> Nothing is changed or sent.</span></span>
               <div class="row end grow">{(canEdit ? LinkButton(editor, "Edit the code") : None)}</div></div>

@@ -59,6 +59,8 @@ internal static class EditorPage
         (string, object?)[] target = [("name", name), ("version", version)];
         string parent = version == 0 ? visit.Link(list) : visit.Link(item, ("name", name));
         string parentTitle = name ?? (visit.IsConsole ? "Automations" : "Deployments");
+        if (visit.IsConsole && name is not null)
+            parentTitle = await AutomationView.ReadTitleAsync(visit, name);
         Html stubs = Each(modules, stub => Text("data-stub", stub.File, stub.Text));
         bool isRecipe =
             version > 0 && await visit.Client.GetDeploymentAsync(name!, visit.Cancellation) is { Recipe: not null };

@@ -120,10 +120,15 @@ internal static class Parts
                 $"""<a href="{visit.Link("program", ("name", name))}">{Invisible.Escape(name)}</a>"""
             );
 
-    public static string PlainName(string program) =>
-        program.Split('/', 2) is [var automation, var subject] && !EventNames.IsOwnKey(subject)
-            ? $"{automation} for {Invisible.Escape(subject)}"
-            : program.Split('/')[0];
+    /// <param name="title">That of the automation; null for its name.</param>
+    public static string PlainName(string program, string? title = null)
+    {
+        string[] parts = program.Split('/', 2);
+        title ??= parts[0];
+        return parts is [_, var subject] && !EventNames.IsOwnKey(subject)
+            ? $"{title} for {Invisible.Escape(subject)}"
+            : title;
+    }
 
     public static Html DeploymentLink(Visit visit, string name) =>
         Anchor(visit.Link("deployment", ("name", name)), name);

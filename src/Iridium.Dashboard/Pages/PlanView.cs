@@ -26,11 +26,11 @@ internal static class PlanView
     private static (Html Verdict, Html Details) Upgrade(Visit visit, DeploymentPlan plan)
     {
         if (plan.StartFailure is { } failure)
-            return (Problem("The top-level code fails.", visit.Wording.Of(failure)), None);
+            return (Problem(visit.Wording.OfService("The top-level code fails."), visit.Wording.Of(failure)), None);
         if (plan is { FromVersion: 0, HasFailures: true })
             return ($"{Verdict(plan, visit.Wording)}{Failures(visit, plan)}", None);
         Html warnings = Rows(plan.WarningLines.Select(line => visit.Wording.OfService(line)), "Warning", "warn");
-        Html items = $"{warnings}{Each(plan.Items, item => Item(visit, item))}";
+        Html items = $"{warnings}{Items(visit, plan)}";
         if (plan.FromVersion == 0)
         {
             Html creates = $"{visit.Wording.OfService("This creates the deployment")} <code>{plan.Deployment}</code>.";
@@ -41,10 +41,10 @@ internal static class PlanView
             return (Notice($"{creates}{first}"), $"""<ul class="plan">{items}</ul>""");
         }
         if (plan.FromVersion == plan.ToVersion)
-            return (Notice($"Version {plan.FromVersion} has this source already."), None);
+            return (Notice($"Version {plan.FromVersion} {visit.Wording.OfService("has this source already")}."), None);
         Html waiting = When(
             plan.WaitingEvents > 0,
-            Row(Badge("Waiting", ""), $"{Count(plan.WaitingEvents, "event")}, for the new handlers")
+            Row(Badge("Waiting", ""), $"{Count(plan.WaitingEvents, "event")}, for the new version")
         );
         Html changes = $"""<ul class="plan">{items}{waiting}{Rejections(visit, plan)}</ul>""";
         return ($"{Verdict(plan, visit.Wording)}{Failures(visit, plan)}", changes);
@@ -78,12 +78,18 @@ internal static class PlanView
     {
         int version = plan.ToVersion;
         string tried = wording.OfService(Format($"{plan.Tried:N0} of {plan.Instances:N0} instances"));
-        Html rejected = $"{plan.Rejected:N0} of {plan.Tried:N0} copies rejected version {version}.";
+        Html rejected = wording.IsForConsole
+            ? (Html)$"Version {version} cannot take over the variables of {Count(plan.Rejected, "subject")}."
+            : $"{plan.Rejected:N0} of {plan.Tried:N0} copies rejected version {version}.";
         string incomplete = $"It was tried on only {tried}, and others can still fail.";
         return plan switch
         {
-            { Rejected: > 0 } => Notice("bad", rejected, "Change the code, or add a migration."),
-            { NewlyFailingCalls: > 0 } => Notice("bad", $"Version {version} breaks calls.", "Correct the code."),
+            { Rejected: > 0 } => Notice("bad", rejected, wording.OfService("Change the code, or add a migration.")),
+            { NewlyFailingCalls: > 0 } => Notice(
+                "bad",
+                $"Version {version} {wording.OfService("breaks calls")}.",
+                "Correct the code."
+            ),
             // The replayed calls are only those of living instances, so their counts would contradict the backtest's.
             { Backtest.NewlyFailingRuns: > 0 and var failing } => $"""
                 <div class="notice bad"><strong>Version {version} fails on recent events.</strong>
@@ -97,6 +103,7 @@ internal static class PlanView
                 "But some of its runs fail."
             ),
             { Tried: 0, Backtest.Subjects: > 0 } => Notice("good", $"Version {version} can be deployed.", ""),
+            { Tried: > 0 } when wording.IsForConsole => Notice("good", $"Version {version} can be deployed.", ""),
             { Tried: 0 } => Parts.Notice($"There was nothing to try version {version} on."),
             _ => Notice("good", $"Version {version} can be deployed.", $"It was tried on copies of {tried}."),
         };
@@ -105,11 +112,28 @@ internal static class PlanView
             $"""<div class="notice {tone}"><strong>{verdict}</strong> {Counts(plan, wording)} {detail}</div>""";
     }
 
-    private static Html Counts(DeploymentPlan plan, Wording wording) =>
-        plan.ReplayedCalls == 0
-            ? When(plan is { Tried: > 0, Backtest: null }, $"No calls were replayed.")
-            : $"{wording.OfService("Recent calls")}: {plan.FixedCalls:N0} fixed, "
-                + $"{plan.NewlyFailingCalls:N0} newly failing, {plan.ChangedCalls:N0} changed.";
+    private static Html Counts(DeploymentPlan plan, Wording wording)
+    {
+        // The backtest below has a customer's numbers, which these would seem to contradict.
+        if (wording.IsForConsole && plan.Backtest is { TotalSubjects: > 0 })
+            return None;
+        if (plan.ReplayedCalls == 0)
+            return When(plan is { Tried: > 0, Backtest: null } && !wording.IsForConsole, $"No calls were replayed.");
+        return $"{wording.OfService("Recent calls")}: {plan.FixedCalls:N0} fixed, "
+            + $"{plan.NewlyFailingCalls:N0} newly failing, {plan.ChangedCalls:N0} changed.";
+    }
+
+    private static Html Items(Visit visit, DeploymentPlan plan)
+    {
+        if (!visit.IsConsole)
+            return Each(plan.Items, item => Item(visit, item));
+        // A customer cannot move waiting runs to the new code, and expects that variables are kept.
+        IEnumerable<PlanItem> shown = plan.Items.Where(item =>
+            item.Kind is not (PlanItemKind.OldCode or PlanItemKind.Kept)
+        );
+        Html waiting = Row(Badge("Waiting", ""), $"Runs that are already waiting finish with their earlier code.");
+        return $"{Each(shown, item => Item(visit, item))}{When(plan.WaitingOnOldCode > 0, waiting)}";
+    }
 
     private static Html Failures(Visit visit, DeploymentPlan plan)
     {
@@ -166,6 +190,6 @@ internal static class PlanView
     /// <summary>The link opens a new tab, so that the plan stays in view.</summary>
     private static Html LinkTo(Visit visit, string program) =>
         visit.IsConsole
-            ? ProgramLink(visit, program)
+            ? (Html)$"{PlainName(program, title: "Run")}"
             : $"""<a target="_blank" href="{visit.Link("program", ("name", program))}">{program}</a>""";
 }

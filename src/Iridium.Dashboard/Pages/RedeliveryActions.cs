@@ -41,6 +41,14 @@ internal static class RedeliveryActions
         return CanRedeliver(visit, automation) ? AskButton(link, "Deliver now…", "small") : None;
     }
 
+    /// <summary>Offers to start a subject's failed runs anew, for those that can no longer continue.</summary>
+    public static Html RenderAnewButton(Visit visit, string name, string subject, string style) =>
+        AskButton(
+            visit.Link("try-redeliver", ("name", name), ("subject", subject), ("again", "true")),
+            "Start anew…",
+            style
+        );
+
     public static async Task<Html> AskAsync(Visit visit)
     {
         string? since = visit.Text("since") ?? (visit.Field("since") is [_, ..] chosen ? chosen : null);
@@ -48,12 +56,13 @@ internal static class RedeliveryActions
         RedeliveryPreview preview = await visit
             .Client.GetDeploymentHandle(visit.Name)
             .PreviewRedeliveryAsync(options, visit.Cancellation);
+        string title = await AutomationView.ReadTitleAsync(visit, visit.Name);
         Html start = When(
             preview.LogStartsAt > options.Since,
             $"""<p class="muted">Your events are kept back to {Period.Clock(preview.LogStartsAt!.Value)}.</p>"""
         );
         if (preview is { Count: 0, IsComplete: true })
-            return $"<h2>Nothing to deliver</h2><p>{visit.Name} has missed none of these events.</p>{start}";
+            return $"<h2>Nothing to deliver</h2><p>“{title}” has missed none of these events.</p>{start}";
         string count = $"{(preview.IsComplete ? "" : "at least ")}{Count(preview.Count, "event")}";
         IReadOnlyList<string> overtaken = preview.SubjectsWithLaterEvents;
         string names =
@@ -66,7 +75,7 @@ internal static class RedeliveryActions
         Html about = When(options.Subject is not null, $" about {Invisible.Escape(options.Subject!)}");
         Html repeats = When(options.Again, Notice($"A failed run repeats what it had already done.", "warn"));
         Html text = $"""
-            <p>{visit.Name} has missed {When(options.Again, $"or failed on ")}{count}{about}.
+            <p>“{title}” has missed {When(options.Again, $"or failed on ")}{count}{about}.
               It will run as if they were new, with real effects.</p>{repeats}{order}{start}
             """;
         // The time is fixed here, so that what is delivered is what was counted.
@@ -85,7 +94,7 @@ internal static class RedeliveryActions
         await visit
             .Client.GetDeploymentHandle(visit.Name)
             .StartRedeliveryAsync(OptionsOf(visit, visit.Text("since")), visit.Cancellation);
-        return Done($"The events are being delivered to {visit.Name}.");
+        return Done($"The events are being delivered.");
     }
 
     private static bool CanRedeliver(Visit visit, Deployment automation) =>

@@ -16,7 +16,7 @@ internal static class RepairActions
         Html dismiss = Button(
             visit.Link("repair", ("name", name), ("do", JobAction.Dismiss)),
             "Dismiss all",
-            $"Give up on all failed runs of {name}? They will not be completed.",
+            "Give up on all failed runs of this automation? They will not be completed.",
             "small"
         );
         Html retry = AskButton(visit.Link("try-repair", ("name", name)), "Retry all…", "small primary");
@@ -28,7 +28,7 @@ internal static class RepairActions
         Batch batch = BatchOf(visit, JobAction.Retry);
         BatchPreview preview = await visit.Client.Jobs.PreviewAsync(batch, dryRun: false, visit.Cancellation);
         if (preview.Count == 0)
-            return Notice($"No failed run of {visit.Name} can be retried.");
+            return Notice($"None of these failed runs can be retried. To start them anew, use <b>Missed events</b>.");
         if (preview.Count <= MaxTried)
             preview = await visit.Client.Jobs.PreviewAsync(batch, dryRun: true, visit.Cancellation);
         JobOutcome[] failing = [.. preview.Trials.Where(trial => trial.Status != JobOutcomeStatus.Succeeded)];
@@ -64,7 +64,7 @@ internal static class RepairActions
         // Each preview has its own key, so a second click starts no second job.
         string link = visit.Link("repair", ("name", visit.Name), ("do", JobAction.Retry), ("key", Guid.NewGuid()));
         return Question(
-            $"Retry the failed runs of {visit.Name}?",
+            $"Retry the failed runs of “{await AutomationView.ReadTitleAsync(visit, visit.Name)}”?",
             text,
             Button(link, $"Retry {Count(preview.Count, "run")}", style: "primary")
         );
@@ -85,9 +85,7 @@ internal static class RepairActions
             },
             visit.Cancellation
         );
-        return Done(
-            $"The failed runs of {visit.Name} are being {(action == JobAction.Retry ? "retried" : "dismissed")}."
-        );
+        return Done($"The failed runs are being {(action == JobAction.Retry ? "retried" : "dismissed")}.");
     }
 
     private static Batch BatchOf(Visit visit, JobAction action) =>

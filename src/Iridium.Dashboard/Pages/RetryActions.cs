@@ -32,6 +32,16 @@ internal static class RetryActions
             options = options with { RepeatStep = true };
             trial = await visit.Program.RetryAsync(options, visit.Cancellation);
         }
+        // A page sees only some of what can overtake a run, and that can also happen after it has loaded.
+        catch (RetryRejectedException rejected)
+            when (rejected.Reason == RetryRejection.ProgramContinued
+                && visit.IsConsole
+                && visit.Text("subject") is { } subject
+            )
+        {
+            Html anew = RedeliveryActions.RenderAnewButton(visit, visit.Name.Split('/')[0], subject, "primary");
+            return Question("Start this run anew?", $"<p>{RunView.Overtaken}</p>", anew);
+        }
         string verdict = trial switch
         {
             { FailsAgain: true } => $"It would fail again: {visit.Wording.Of(trial.Outcome)}",

@@ -45,12 +45,14 @@ internal static class RollbackActions
         Html button = $"""<button class="danger" formaction="{link}">{label}</button>""";
         Html confirmation = When(!plan.HasRejections, $"{NoteField("Why")}{button}");
         return Card(
-            $"Plan: deploy the source of version {earlier} as version {plan.ToVersion}",
+            visit.IsConsole
+                ? $"Bring back version {earlier} as version {plan.ToVersion}"
+                : $"Plan: deploy the source of version {earlier} as version {plan.ToVersion}",
             $"""
             <form class="call" method="post" data-target="result">
               <div class="reply">{PlanView.Render(visit, plan)}</div>{confirmation}</form>
             """,
-            Muted("A rollback does not undo migrations")
+            Muted(visit.IsConsole ? "What runs have done is not undone" : "A rollback does not undo migrations")
         );
     }
 }

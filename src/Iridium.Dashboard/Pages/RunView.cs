@@ -8,6 +8,9 @@ namespace Iridium.Dashboard.Pages;
 /// <summary>A run in the console: its outcome, what it has done, what it waits for, and its buttons.</summary>
 internal static class RunView
 {
+    public const string Overtaken =
+        "This run cannot continue, because the automation has done other work for its subject since.";
+
     /// <summary>Links to the timeline that has a run.</summary>
     public static string LinkTo(Visit visit, ListedRun run) =>
         run.Run.Cause switch
@@ -21,21 +24,26 @@ internal static class RunView
     public static Html CauseOf(ListedRun run) =>
         run.Run.Cause switch
         {
-            { EventType: [_, ..] type, Subject: var subject } => $"{TypeOf(type)} <b>{Invisible.Escape(subject)}</b>",
+            { EventType: [_, ..] type, Subject: var subject } => HeadlineOf(type, subject),
             { Trigger: "Timer", Function: var function } => $"Timer <code>{function}()</code>",
             { Function: var function } => $"Call of <code>{function}()</code>",
         };
 
-    /// <summary>Shows the type of an event. Those of the service itself are said in words.</summary>
-    public static Html TypeOf(string type) =>
-        type switch
+    /// <summary>Names an event with its subject. Those of the service itself are said in words.</summary>
+    public static Html HeadlineOf(string type, string subject)
+    {
+        Html about = $"<b>{Invisible.Escape(subject)}</b>";
+        return type switch
         {
-            EventNames.ScheduleType => $"Schedule",
-            EventNames.Failing => $"Failure of an automation",
-            EventNames.Recovered => $"Recovery of an automation",
+            EventNames.ScheduleType => $"Schedule {about}",
+            EventNames.Failing => $"{about} started to fail",
+            EventNames.Recovered => $"{about} has no failed runs left",
             EventNames.NearlyFull => $"Storage nearly full",
-            _ => $"<code>{Invisible.Escape(type)}</code>",
+            _ => $"{TypeOf(type)} {about}",
         };
+    }
+
+    public static Html TypeOf(string type) => $"<code>{Invisible.Escape(type)}</code>";
 
     public static Html DebugButton(Visit visit, ListedRun run)
     {
@@ -44,8 +52,10 @@ internal static class RunView
         return HasStarted(run) ? LinkButton(link, "Debug", "small") : None;
     }
 
+    /// <param name="title">That of its automation.</param>
     /// <param name="obstacle">Why it is queued, if it is.</param>
-    public static Html Render(Visit visit, ListedRun listed, string? obstacle)
+    /// <param name="isOvertaken">Whether a later event is known to have run with its variables.</param>
+    public static Html Render(Visit visit, ListedRun listed, string title, string? obstacle, bool isOvertaken)
     {
         ProgramRun run = listed.Run;
         // The script loads the steps once, and again when this changes.
@@ -60,10 +70,11 @@ internal static class RunView
         );
         return $"""
             <li class="run" data-path="{listed.Number}"><div class="row">
-              <a class="name" href="{visit.Link("automation", ("name", listed.Deployment))}">{listed.Deployment}</a>
+              <a class="name" href="{visit.Link("automation", ("name", listed.Deployment))}">{title}</a>
               <code class="muted">{run.Cause.Function}()</code>{RunsPage.StatusOf(run.Status)}
-              <div class="row end grow">{Buttons(visit, listed)}</div></div>
-              <div>{steps}</div><div>{OutcomeOf(visit, listed, obstacle)}</div></li>
+              <div class="row end grow">{Buttons(visit, listed, title, isOvertaken)}</div></div>
+              <div>{steps}</div><div>{OutcomeOf(visit, listed, obstacle)}
+                {When(isOvertaken && run.Status == RunStatus.Failed, $"<p class=\"muted\">{Overtaken}</p>")}</div></li>
             """;
     }
 
@@ -133,7 +144,7 @@ internal static class RunView
             ? "The automation was turned off."
             : visit.Wording.OfService(run.Outcome);
 
-    private static bool HasStarted(ListedRun run) => run.Run.Cause is not { Trigger: "Event", Call: "" };
+    public static bool HasStarted(ListedRun run) => run.Run.Cause is not { Trigger: "Event", Call: "" };
 
     private static Html Step(Visit visit, RunStep step)
     {
@@ -187,7 +198,7 @@ internal static class RunView
         };
     }
 
-    private static Html Buttons(Visit visit, ListedRun run)
+    private static Html Buttons(Visit visit, ListedRun run, string title, bool isOvertaken)
     {
         Html debug = run.Run.Status == RunStatus.Retried ? None : DebugButton(visit, run);
         if (!visit.Can(IridiumRoles.Operate))
@@ -195,16 +206,19 @@ internal static class RunView
         if (run.Run.Status == RunStatus.Queued)
         {
             string discard = visit.Link("discard", ("id", run.Run.Cause.EventId), ("program", run.Program));
-            return Button(discard, "Cancel", $"Keep {run.Deployment} from handling this event?", "small");
+            return Button(discard, "Cancel", $"Keep “{title}” from handling this event?", "small");
         }
         if (run.Run.Status != RunStatus.Failed)
             return debug;
         string question = EventNames.IsOwnName(run.Program)
             ? "Give up on this run? It will not be completed."
-            : $"Give up on the failed runs of {PlainName(run.Program)}? They will not be completed.";
+            : $"Give up on the failed runs of {PlainName(run.Program, title)}? They will not be completed.";
         Html dismiss = Button(visit.Link("dismiss", ("name", run.Program)), "Dismiss", question, "small");
+        string? subject = run.Run.Cause is { EventId: [_, ..], Subject: [_, ..] about } ? about : null;
+        if (isOvertaken && subject is not null)
+            return $"{debug}{dismiss}{RedeliveryActions.RenderAnewButton(visit, run.Deployment, subject, "small")}";
         Html retry = AskButton(
-            visit.Link("try-retry", ("name", run.Program), ("run", ~run.Run.Key)),
+            visit.Link("try-retry", ("name", run.Program), ("run", ~run.Run.Key), ("subject", subject)),
             "Retry…",
             "small primary"
         );

@@ -7,7 +7,7 @@ namespace Iridium.Dashboard.Pages;
 /// <summary>An automation's switch. Before it cancels or releases runs, it says how many.</summary>
 internal static class SwitchActions
 {
-    public static Html Render(Visit visit, Deployment automation)
+    public static Html Render(Visit visit, Deployment automation, string title)
     {
         DeploymentState state = automation.State;
         bool isOn = state == Active;
@@ -24,7 +24,7 @@ internal static class SwitchActions
         string reply = state == Disabled ? "result" : "sheet";
         return $"""
             <form method="post" action="{link}" data-target="{reply}"><button class="switch"
-              role="switch" aria-checked="{isOn}" aria-label="{automation.Name}" data-state="{state}"></button></form>
+              role="switch" aria-checked="{isOn}" aria-label="{title}" data-state="{state}"></button></form>
             """;
     }
 
@@ -32,6 +32,7 @@ internal static class SwitchActions
     {
         Deployment automation = await AutomationsPage.FindAsync(visit);
         (string name, DeploymentState state) = (automation.Name, automation.State);
+        string title = await AutomationView.ReadTitleAsync(visit, name);
         long waiting = await visit.Client.GetDeploymentHandle(name).CountUnfinishedRunsAsync(visit.Cancellation);
         bool hasWork = waiting > 0 || await MayHaveTimersAsync(visit, name);
         string runs = Count(waiting, "run");
@@ -57,7 +58,7 @@ internal static class SwitchActions
                 !resume.IsEmpty && waiting > 0,
                 $"<p><b>Resuming</b> releases {runs}. Whatever has become due during the pause happens at once.</p>"
             );
-            return Question($"Resume {name}?", $"{count}{aboutResume}{aboutOff}", $"{turnOff}{resume}");
+            return Question($"Resume “{title}”?", $"{count}{aboutResume}{aboutOff}", $"{turnOff}{resume}");
         }
         Html pause = hasWork || turnOff.IsEmpty ? Offer(Paused, "Pause", "primary") : None;
         Html aboutPause = When(
@@ -65,7 +66,7 @@ internal static class SwitchActions
             $"<p><b>A pause</b> loses nothing. Runs, timers and new events are held until you resume it.</p>"
         );
         return Question(
-            $"{(pause.IsEmpty ? "Turn off" : "Stop")} {name}?",
+            $"{(pause.IsEmpty ? "Turn off" : "Stop")} “{title}”?",
             $"{count}{aboutPause}{aboutOff}",
             $"{turnOff}{pause}"
         );
@@ -80,13 +81,14 @@ internal static class SwitchActions
     {
         if (!Enum.TryParse(visit.Text("to"), out DeploymentState next) || !Enum.IsDefined(next))
             throw new BadHttpRequestException("'to' must be Active, Paused or Disabled.");
+        string title = await AutomationView.ReadTitleAsync(visit, visit.Name);
         bool wasOff = false;
         await visit.Client.GetDeploymentHandle(visit.Name).SetStateAsync(next, Authorize, visit.Cancellation);
         return next switch
         {
-            Paused => Done($"{visit.Name} is paused. Its runs and events wait."),
-            Disabled => Done($"{visit.Name} is off."),
-            _ => Done($"{visit.Name} is on.{When(wasOff, $" It gets the events that happen from now on.")}"),
+            Paused => Done($"“{title}” is paused. Its runs and events wait."),
+            Disabled => Done($"“{title}” is off."),
+            _ => Done($"“{title}” is on.{When(wasOff, $" It gets the events that happen from now on.")}"),
         };
 
         void Authorize(DeploymentState current)

@@ -15,6 +15,14 @@ internal sealed partial class Wording(bool isForOperator, bool isForConsole = fa
     private static readonly (string Term, string Plain)[] Vocabulary =
     [
         ("recent calls", "recent runs"),
+        ("breaks calls", "makes runs fail"),
+        ("top-level code", "code outside the functions"),
+        ("has this source", "has this code"),
+        ("the code, or add a migration", "the code so that it fits them"),
+        ("the budget did not cover", "there was no time for"),
+        ("the log was too long", "the activity was too long"),
+        ("read-only functions were called, so the runs saw", "the runs looked up"),
+        ("the backtest", "the trial"),
         ("instance is waiting", "run is waiting"),
         ("instances are waiting", "runs are waiting"),
         ("an instance of its own", "variables of its own"),
@@ -46,6 +54,8 @@ internal sealed partial class Wording(bool isForOperator, bool isForConsole = fa
     );
 
     private const string Unavailable = "The service cannot do this at the moment. Try again, or contact support.";
+
+    public bool IsForConsole => isForConsole;
 
     /// <summary>
     /// A customer reads only the messages of the kinds that are named here, which are about its own request or code.

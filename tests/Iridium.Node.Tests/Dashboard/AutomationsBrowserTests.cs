@@ -148,6 +148,66 @@ public sealed class AutomationsBrowserTests(BillingHost host) : IClassFixture<Bi
     }
 
     [Fact]
+    public async Task A_customer_installs_an_update_that_was_held_back_and_returns_to_the_recipe_after_an_edit()
+    {
+        IridiumClient client = host.Application.Acme.ForTenant("litware");
+        var earlier = new ProgramSource(Reminders.Replace("\"firm\"]", "\"firm\", \"curt\"]"), "dunning.py");
+        var settings = new Dictionary<string, object?> { ["DAYS"] = 3, ["TONE"] = "curt" };
+        await client.DeployAsync("dunning", earlier, new() { RecipeVersion = 1, Settings = settings });
+        await using DashboardTab tab = await OpenAsync("litware");
+
+        await tab.ShowsAsync(".notice.warn", "latest update is not installed");
+        await tab.ReviewAsync("automations-behind");
+        await tab.FollowAsync("a", "Update…");
+        await tab.ReviewAsync("recipe-update");
+        await tab.Page.TypeAsync("[name='setting:TONE']", "fi");
+        await tab.FollowAsync("button", "Update");
+        await tab.ShowsAsync(".automation:not(:has(.notice))", "Tone of the mail: firm");
+
+        await client.DeployAsync("dunning", new ProgramSource(Reminders + "\n# Edited", "dunning.py"));
+        await tab.Page.ReloadAsync();
+        await tab.FollowAsync(".automation h2 a", "dunning");
+        await tab.ReviewAsync("automation-edited");
+        await tab.FollowAsync("a", "Use the recipe…");
+        await tab.ShowsAsync("form", "This replaces your own code");
+        await tab.ReviewAsync("recipe-return");
+        await tab.FollowAsync("button", "Use the recipe");
+        await tab.ShowsAsync(".automation h2", "Remind late payers");
+
+        Deployment restored = (await client.GetDeploymentAsync("dunning"))!;
+        Assert.Equal(2, restored.RecipeVersion);
+        Assert.Equal(["3", "20", "firm"], restored.Settings.Select(one => $"{one.Value}"));
+        tab.AssertNoProblems();
+    }
+
+    [Fact]
+    public async Task A_customer_starts_a_failed_run_anew_that_can_no_longer_continue()
+    {
+        IridiumClient client = await host.OvertakeAsync("adatum");
+        await using DashboardTab tab = await OpenAsync("adatum");
+        await tab.FollowAsync("nav a", "Activity");
+        await tab.ShowsAsync("#latest", "ledger started to fail");
+        await tab.ReviewAsync("activity-health");
+        await FindAsync(tab, "invoice-0");
+        await tab.ShowsAsync(".run button", "Start anew…");
+        await tab.ReviewAsync("activity-overtaken");
+        ProgramSource source = (await client.GetDeploymentHandle("ledger").GetSourceAsync())!;
+        await client.DeployAsync("ledger", source with { Text = source.Text.Replace("DIVISOR = 0", "DIVISOR = 1") });
+
+        await tab.FollowAsync(".run a", "ledger");
+        await PressAsync(tab, "[name=again]", key: "Space");
+        await tab.ReviewAsync("automation-anew");
+        await tab.ClickAsync("button", "Deliver…");
+        await tab.ShowsAsync("#sheet", "A failed run repeats what it had already done");
+        await tab.ReviewAsync("automation-anew-question");
+        await tab.ClickAsync("#sheet button", "Deliver 1 event");
+
+        await UntilAsync(client, RunStatus.Succeeded, 2);
+        await tab.ShowsAsync(".automation:not(:has(.failures))", "Succeeded");
+        tab.AssertNoProblems();
+    }
+
+    [Fact]
     public async Task A_customer_adds_a_secret_and_a_webhook()
     {
         await using DashboardTab tab = await OpenAsync("fabrikam");

@@ -12,7 +12,8 @@ namespace Iridium.Node.Tests.Dashboard;
 /// <summary>The three pages of a customer as the server renders them, and the APIs that have the same facts.</summary>
 public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHost>
 {
-    private const string Jargon = @"(?i).{0,40}\b(programs?|instances?|keys?|fuel|deployments?)\b.{0,40}";
+    private const string Jargon =
+        @"(?i).{0,40}\b(programs?|instances?|keys?|fuel|deployments?|backtest|migrations?|top-level)\b.{0,40}";
 
     [Fact]
     public async Task A_customer_has_three_tabs_and_an_operator_can_open_them_for_a_tenant()
@@ -56,16 +57,16 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
             await ReadAsync("invoice-8")
         );
         Assert.Contains("Printed Booked invoice-9", await ReadAsync("invoice-9"));
-        Assert.Contains("reminders was added after this event. Deliver now", await ReadAsync("invoice-6"));
+        Assert.Contains("“reminders” was added after this event. Deliver now", await ReadAsync("invoice-6"));
         Assert.Contains("It has not started, because the automation is paused.", await ReadAsync("invoice-10"));
         Assert.Contains("Did you mean: invoice-7", await ReadAsync("invoice 7"));
 
         await client.GetDeploymentHandle("receipts").SetStateAsync(DeploymentState.Disabled);
         await PublishAsync(client, "invoice.paid", 11);
         Assert.Contains("The automation was turned off.", await ReadAsync("invoice-10"));
-        Assert.Contains("receipts is turned off.", await ReadAsync("invoice-11"));
+        Assert.Contains("“receipts” is turned off.", await ReadAsync("invoice-11"));
         await client.GetDeploymentHandle("receipts").SetStateAsync(DeploymentState.Active);
-        Assert.Contains("receipts was turned off at the time.", await ReadAsync("invoice-11"));
+        Assert.Contains("“receipts” was turned off at the time.", await ReadAsync("invoice-11"));
 
         // The page, followed by the parts that its script loads.
         async Task<string> ReadAsync(string subject)
@@ -572,6 +573,48 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
             (recipe.Name, 23),
             (restored.Recipe, restored.Settings.Single(one => one.Name == days).Value.GetInt32())
         );
+    }
+
+    [Fact]
+    public async Task A_run_that_a_later_event_has_overtaken_can_be_started_anew_and_not_retried()
+    {
+        IridiumClient client = await host.OvertakeAsync("overtaken");
+        using HttpClient http = await host.LogInAsync("overtaken");
+        RunDescription failed = await client.ListRunsAsync(new() { Status = RunStatus.Failed }).SingleAsync();
+
+        string timeline = TextOf(await http.GetStringAsync("activity?subject=invoice-0"));
+        Assert.Matches("Start anew.* cannot continue", timeline);
+        Assert.DoesNotContain("Retry", timeline);
+
+        // The page of one run does not know of the later event.
+        string retry = AddressesIn(await http.GetStringAsync($"activity?run={failed.Number}"), "action")
+            .Single(link => link.StartsWith("try-retry?", StringComparison.Ordinal));
+        using HttpResponseMessage reply = await http.PostAsync(retry, Form());
+        string question = await reply.EnsureSuccessStatusCode().Content.ReadAsStringAsync();
+        Assert.Contains("Deliver 1 event", await PostAsync(http, AddressesIn(question, "action").Single()));
+    }
+
+    [Fact]
+    public async Task Every_page_calls_a_recipe_by_its_title()
+    {
+        IridiumClient client = host.Application.Acme.ForTenant("titles");
+        using HttpClient http = await host.LogInAsync("titles");
+        await PublishAsync(client, "invoice.created", 1);
+        await client.InstallRecipeAsync("dunning");
+        await PublishAsync(client, "invoice.created", 2);
+        await UntilAsync(client, RunStatus.Waiting, 1);
+
+        List<string> texts =
+        [
+            await PostAsync(http, "try-switch?name=dunning"),
+            await PostAsync(http, "try-redeliver?name=dunning", ("since", "24h")),
+        ];
+        string[] pages = ["automations", "activity", "activity?subject=invoice-1", "activity?subject=invoice-2"];
+        foreach (string page in pages)
+            texts.Add(TextOf(await http.GetStringAsync(page)));
+
+        Assert.All(texts, text => Assert.Contains("Remind late payers", text));
+        Assert.All(texts, text => Assert.DoesNotContain("dunning", text));
     }
 
     private static async Task<string> PostAsync(HttpClient http, string path, params (string, string)[] fields) =>

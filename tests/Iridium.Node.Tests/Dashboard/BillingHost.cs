@@ -145,6 +145,26 @@ public sealed class BillingHost : IAsyncLifetime
         return client;
     }
 
+    /// <summary>Gives a tenant the automation "ledger", with a failed run of invoice 0 and a later one.</summary>
+    internal async Task<IridiumClient> OvertakeAsync(string tenant)
+    {
+        const string Source = """
+            from iridium import on
+            DIVISOR = 0
+            @on("invoice.created", per="subject")
+            def book(event): print(1 / DIVISOR)
+            @on("invoice.paid", per="subject")
+            def close(event): print("Closed")
+            """;
+        IridiumClient client = Application.Acme.ForTenant(tenant);
+        await client.DeployAsync("ledger", new ProgramSource(Source, "ledger.py"));
+        await PublishAsync(client, "invoice.created", 0);
+        await UntilAsync(client, RunStatus.Failed, 1);
+        await PublishAsync(client, "invoice.paid", 0);
+        await UntilAsync(client, RunStatus.Succeeded, 1);
+        return client;
+    }
+
     /// <summary>Returns a browser's stand-in whose addresses are relative to the product's console.</summary>
     public async Task<HttpClient> LogInAsync(string tenant, string roles = "read,deploy,operate")
     {
@@ -165,7 +185,7 @@ public sealed class BillingHost : IAsyncLifetime
             .AddEvent<Invoice>("invoice.created")
             .AddEvent<Invoice>("invoice.paid")
             .AddEvent<Invoice>("invoice.voided")
-            .AddRecipe("dunning", version: 1, Reminders)
+            .AddRecipe("dunning", version: 2, Reminders)
             .AddRecipe("digest", version: 1, Digest)
             .AddHostFunctions(host =>
                 host.Add("billing.send_mail", SendMail)

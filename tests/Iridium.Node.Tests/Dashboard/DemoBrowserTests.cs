@@ -45,6 +45,9 @@ public sealed class DemoBrowserTests : IAsyncLifetime
     {
         Uri address = await ReadAddressAsync().WaitAsync(TimeSpan.FromMinutes(2));
         await _tab.Page.GoToAsync($"{address}");
+        // The address is printed long before the shop opens.
+        Assert.Matches("The demo shop is starting|vouchers", await _tab.Page.GetContentAsync());
+        await _tab.CaptureAsync("demo-starting");
         await _tab.ShowsAsync($"{Shipping} .failures", "20 runs failed");
         await _tab.ReviewAsync("demo-automations");
 
@@ -53,7 +56,7 @@ public sealed class DemoBrowserTests : IAsyncLifetime
         await _tab.FollowAsync($"{Shipping} .failures a", "Debug");
         await FindBugAsync();
         await _tab.ReviewAsync("demo-debugger");
-        await FixBugAsync();
+        await FixBugAsync("would have been handled differently");
         await RepairAsync(address);
         await KillNodeAsync(address);
         _tab.AssertNoProblems();
@@ -72,7 +75,7 @@ public sealed class DemoBrowserTests : IAsyncLifetime
         await _tab.FollowAsync(".group a", "Debug");
         await FindBugAsync();
         await _tab.ReviewAsync("operator-debugger");
-        await FixBugAsync();
+        await FixBugAsync("with other effects");
         await _tab.ShowsAsync(".added", "[-1]");
         await _tab.ReviewAsync("operator-deployment");
 
@@ -129,7 +132,7 @@ public sealed class DemoBrowserTests : IAsyncLifetime
         await _tab.ShowsAsync("#locals [data-path=address]", "Flat");
     }
 
-    private async Task FixBugAsync()
+    private async Task FixBugAsync(string difference)
     {
         await _tab.FollowAsync("a", "Edit the code");
         await _tab.ShowsAsync("#problems", "No errors");
@@ -144,7 +147,7 @@ public sealed class DemoBrowserTests : IAsyncLifetime
         await _tab.ShowsAsync("#tests", "2 passed, 0 failed");
         await _tab.ClickAsync("#show-plan");
         await _tab.ShowsAsync("#plan", "Version 2 can be deployed");
-        await _tab.ShowsAsync("#plan .backtest", "20 subjects with other effects");
+        await _tab.ShowsAsync("#plan .backtest", $"20 subjects {difference}");
         await _tab.ReviewAsync("demo-editor");
         await _tab.FollowAsync("button", "Deploy version 2");
     }
