@@ -45,9 +45,6 @@ public sealed class DemoBrowserTests : IAsyncLifetime
     {
         Uri address = await ReadAddressAsync().WaitAsync(TimeSpan.FromMinutes(2));
         await _tab.Page.GoToAsync($"{address}");
-        // The address is printed long before the shop opens.
-        Assert.Matches("The demo shop is starting|vouchers", await _tab.Page.GetContentAsync());
-        await _tab.CaptureAsync("demo-starting");
         await _tab.ShowsAsync($"{Shipping} .failures", "20 runs failed");
         await _tab.ReviewAsync("demo-automations");
 
@@ -59,6 +56,22 @@ public sealed class DemoBrowserTests : IAsyncLifetime
         await FixBugAsync("would have been handled differently");
         await RepairAsync(address);
         await KillNodeAsync(address);
+        _tab.AssertNoProblems();
+    }
+
+    [Fact]
+    public async Task The_address_says_that_the_shop_is_starting_and_then_shows_it_without_a_reload()
+    {
+        string output = await ReadUntilAsync("The dashboard is at").WaitAsync(TimeSpan.FromMinutes(2));
+        Task<string> opening = ReadUntilAsync("The demo shop is open");
+
+        await _tab.Page.GoToAsync($"{AddressIn(output)}");
+        // Two more processes must start before the shop opens, but nothing rules out that they are first.
+        Assert.Matches("The demo shop is starting|vouchers", await _tab.Page.GetContentAsync());
+        await _tab.CaptureAsync("demo-starting");
+        await opening.WaitAsync(TimeSpan.FromMinutes(2));
+
+        await _tab.ShowsAsync(Shipping, "order.placed");
         _tab.AssertNoProblems();
     }
 
@@ -236,13 +249,22 @@ public sealed class DemoBrowserTests : IAsyncLifetime
 
     private async Task<Uri> ReadAddressAsync()
     {
-        string output = "";
-        while (!output.Contains("The demo shop", StringComparison.Ordinal))
-            output += $"{await _demo.StandardOutput.ReadLineAsync() ?? throw new EndOfStreamException(output)}\n";
+        string output = await ReadUntilAsync("The demo shop");
         Assert.Matches(@"(?s)Waiting for 3 nodes.*Welcome to Iridium.*is open", output);
         _ = _demo.StandardOutput.ReadToEndAsync();
-        return new Uri(Regex.Match(output, @"The dashboard is at (\S+)").Groups[1].Value);
+        return AddressIn(output);
     }
+
+    private async Task<string> ReadUntilAsync(string text)
+    {
+        string output = "";
+        while (!output.Contains(text, StringComparison.Ordinal))
+            output += $"{await _demo.StandardOutput.ReadLineAsync() ?? throw new EndOfStreamException(output)}\n";
+        return output;
+    }
+
+    private static Uri AddressIn(string output) =>
+        new(Regex.Match(output, @"The dashboard is at (\S+)").Groups[1].Value);
 
     private static Process ChildOf(Process parent, string alias) =>
         Process.GetProcessById(
