@@ -200,18 +200,19 @@ internal sealed record AutomationView(
             LinkButton(Visit.Link("recipe", ("name", automation.Name)), text, "small")
         );
 
-    private Html Lag(Deployment automation) =>
-        When(
-            automation.RecipeProblem is not null,
-            Notice(
-                $"""
-                <strong>The recipe's latest update is not installed.</strong>
-                  {Visit.Wording.OfService(automation.RecipeProblem)}
-                  {RecipeButton(automation, "Update…")}
-                """,
-                "warn"
-            )
+    private Html Lag(Deployment automation)
+    {
+        if (automation.RecipeProblem is not { } problem)
+            return None;
+        string reason = SettingsForm.WithLabels(Visit.Wording.OfService(problem), automation.Settings);
+        return Notice(
+            $"""
+            <div class="grow"><strong>This recipe is not up to date</strong><div>{reason}</div></div>
+              {RecipeButton(automation, "Update…")}
+            """,
+            "warn row"
         );
+    }
 
     private Html Warnings(Deployment automation) => Each(automation.Warnings, warning =>
         {

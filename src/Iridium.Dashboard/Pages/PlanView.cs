@@ -10,11 +10,17 @@ internal static class PlanView
     /// <summary>Matches the length of the lists in the text of a <c>DeploymentPlan</c>.</summary>
     private const int MaxShown = 10;
 
-    public static Html Render(Visit visit, DeploymentPlan plan)
+    /// <param name="isOfSettings">Whether only settings change, whose user need not have read the code.</param>
+    public static Html Render(Visit visit, DeploymentPlan plan, bool isOfSettings = false)
     {
         (Html verdict, Html details) = Upgrade(visit, plan);
         Html backtest = BacktestView.Render(visit, plan);
         Html differences = Differences(visit, plan);
+        if (isOfSettings && !plan.HasRejections)
+            return $"""
+                {verdict}{backtest}
+                <details class="replayed"><summary>What changes in the code</summary>{details}{differences}</details>
+                """;
         if (!visit.IsConsole || plan.Backtest is not { TotalSubjects: > 0 })
             return $"{verdict}{details}{differences}{backtest}";
         // The backtest says in a customer's terms what the replayed calls say too.

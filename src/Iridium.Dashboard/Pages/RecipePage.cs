@@ -42,9 +42,10 @@ internal static class RecipePage
             { Recipe: null } => ("This replaces your own code, which a rollback can bring back.", "Use the recipe"),
             _ => ("This installs the recipe's latest update with these settings.", "Update"),
         };
-        IEnumerable<DeploymentSetting> settings = recipe.Settings.Select(one => WithValueOf(current, one));
+        DeploymentSetting[] settings = [.. recipe.Settings.Select(one => WithValueOf(current, one))];
         Html form = $"""
-            <form class="call settings" method="post" action="{install}">{SettingsForm.Fields(settings)}
+            <form class="call settings" method="post" action="{install}">
+              {Each(settings, one => LostValue(current, one))}{SettingsForm.Fields(settings)}
               <p class="muted">{effect}</p>
               <button class="primary">{action}</button>{LinkButton(visit.Link("automations"), "Cancel")}
               <div class="reply" aria-live="polite"></div></form>
@@ -88,6 +89,21 @@ internal static class RecipePage
             setting.Choices.IsEmpty
             || items.All(item => setting.Choices.Any(choice => JsonElement.DeepEquals(choice, item)));
         return fits ? setting with { Value = own.Value } : setting;
+    }
+
+    /// <summary>Points out a field that shows its default, because the automation's own value does not fit.</summary>
+    private static Html LostValue(Deployment? current, DeploymentSetting shown)
+    {
+        DeploymentSetting? own = current?.Settings.FirstOrDefault(one => one.Name == shown.Name);
+        if (own is null || JsonElement.DeepEquals(own.Value, shown.Value))
+            return None;
+        return Notice(
+            $"""
+            <strong>Choose a new value for “{SettingsForm.LabelOf(shown)}”.</strong>
+              Yours is {SettingsForm.TextOf(own.Value)}, which the recipe does not offer.
+            """,
+            "warn whole"
+        );
     }
 
     private static async Task<Recipe> FindAsync(Visit visit) =>

@@ -21,8 +21,9 @@ internal static class RedeliveryActions
               <label class="grow">Events of <select name="since"><option value="24h">the last 24 hours</option>
                 <option value="7d">the last 7 days</option>
                   <option value="30d">the last 30 days</option></select></label>
+              <div class="whole"><label class="check"><input type="checkbox" name="again" value="true">Also start
+                failed runs anew</label></div>
               <button>Deliver…</button>
-              <label class="check"><input type="checkbox" name="again" value="true">Also start failed runs anew</label>
             </form>
             """;
         return Card("Missed events", form);

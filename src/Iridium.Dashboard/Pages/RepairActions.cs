@@ -37,7 +37,8 @@ internal static class RepairActions
                 $"""
                 <strong>Tried on copies, {failing.Length:N0} of {preview.Trials.Length:N0}
                   would not get further.</strong>
-                If the cause is in the code, correct it first.<pre>{visit.Wording.Of(first.Detail)}</pre>
+                If the cause is in the code, correct it first. To start a run anew, use <b>Missed events</b>.
+                <pre>{visit.Wording.Of(first.Detail)}</pre>
                 """,
                 "warn"
             )

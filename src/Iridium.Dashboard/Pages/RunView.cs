@@ -9,7 +9,7 @@ namespace Iridium.Dashboard.Pages;
 internal static class RunView
 {
     public const string Overtaken =
-        "This run cannot continue, because the automation has done other work for its subject since.";
+        "This run cannot continue, because the automation has since done other work for its subject.";
 
     /// <summary>Links to the timeline that has a run.</summary>
     public static string LinkTo(Visit visit, ListedRun run) =>

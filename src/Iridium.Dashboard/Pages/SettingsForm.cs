@@ -87,7 +87,7 @@ internal static class SettingsForm
             !plan.HasFailures && !plan.HasRejections,
             $"""<button class="primary" form="settings">Save</button>"""
         );
-        return Question("With these settings", PlanView.Render(visit, plan), save);
+        return Question("With these settings", PlanView.Render(visit, plan, isOfSettings: true), save);
     }
 
     public static async Task<Html> SaveAsync(Visit visit)
@@ -118,6 +118,10 @@ internal static class SettingsForm
         }
     }
 
+    /// <summary>Replaces the names of settings in a message of the service with the labels of their fields.</summary>
+    public static string WithLabels(string message, IEnumerable<DeploymentSetting> settings) =>
+        settings.Aggregate(message, (text, one) => text.Replace($"setting '{one.Name}'", $"setting “{LabelOf(one)}”"));
+
     /// <summary>Reading the lines trims them, so saving any other field would change an item such as "Re: ".</summary>
     private static bool IsUntouchedList(Visit visit, DeploymentSetting setting) =>
         setting is { IsList: true, Choices.IsEmpty: true }
@@ -125,10 +129,10 @@ internal static class SettingsForm
 
     private static string NameOf(DeploymentSetting setting) => $"setting:{setting.Name}";
 
-    private static string LabelOf(DeploymentSetting setting) =>
+    public static string LabelOf(DeploymentSetting setting) =>
         setting.Description is [_, ..] text ? text : setting.Name;
 
-    private static string TextOf(JsonElement value) =>
+    public static string TextOf(JsonElement value) =>
         value.ValueKind switch
         {
             JsonValueKind.True => "Yes",

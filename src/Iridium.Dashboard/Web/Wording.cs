@@ -17,6 +17,8 @@ internal sealed partial class Wording(bool isForOperator, bool isForConsole = fa
         ("recent calls", "recent runs"),
         ("breaks calls", "makes runs fail"),
         ("top-level code", "code outside the functions"),
+        ("new source", "new version"),
+        ("makes a request that has no recorded result", "does something that the earlier code did not"),
         ("has this source", "has this code"),
         ("the code, or add a migration", "the code so that it fits them"),
         ("the budget did not cover", "there was no time for"),

@@ -156,9 +156,10 @@ public sealed class AutomationsBrowserTests(BillingHost host) : IClassFixture<Bi
         await client.DeployAsync("dunning", earlier, new() { RecipeVersion = 1, Settings = settings });
         await using DashboardTab tab = await OpenAsync("litware");
 
-        await tab.ShowsAsync(".notice.warn", "latest update is not installed");
+        await tab.ShowsAsync(".notice.warn", "The setting “Tone of the mail” is \"curt\"");
         await tab.ReviewAsync("automations-behind");
         await tab.FollowAsync("a", "Update…");
+        await tab.ShowsAsync(".notice.warn", "Yours is curt");
         await tab.ReviewAsync("recipe-update");
         await tab.Page.TypeAsync("[name='setting:TONE']", "fi");
         await tab.FollowAsync("button", "Update");
