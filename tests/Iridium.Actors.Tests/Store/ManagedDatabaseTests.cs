@@ -42,6 +42,27 @@ public sealed class ManagedDatabaseTests : StoreTest
         await BurstAsync(store);
     }
 
+    [PostgreSqlFact("IRIDIUM_PGBOUNCER")]
+    public async Task A_burst_waits_if_pgbouncer_accepts_no_more_clients()
+    {
+        // scripts/postgres sets max_client_conn to 500.
+        const int OtherClients = 497;
+        await using PostgresServer server = await PostgresServer.StartAsync();
+        await IridiumStore.MigrateAsync(server.Owner);
+        string location = server.RestrictedThroughPgBouncer;
+        await using var others = NpgsqlDataSource.Create(
+            $"{location};Maximum Pool Size={OtherClients};GSS Encryption Mode=Disable"
+        );
+        List<NpgsqlConnection> held = [];
+        while (held.Count < OtherClients)
+            held.Add(await others.OpenConnectionAsync());
+        await using var store = new ProgramStore(new StoreOptions { Location = location }, NullLogger.Instance);
+
+        await BurstAsync(store);
+
+        held.ForEach(connection => connection.Dispose());
+    }
+
     [PostgreSqlFact]
     public async Task The_lease_is_written_while_long_transactions_hold_all_other_connections()
     {
