@@ -57,8 +57,14 @@ public sealed record NodeStatus
     public string? Unconfined { get; init; }
 
     /// <summary>
-    /// Why the node is degraded: its host functions do not fit a version that is in use. Otherwise
-    /// <see langword="null"/>.
+    /// Whether the node is a standby: it shares its store with a node that it cannot join. It serves all requests
+    /// through the store, runs no named programs, and takes over when no node has a lease.
+    /// </summary>
+    public bool IsStandby { get; init; }
+
+    /// <summary>
+    /// Why the node is degraded: its host functions do not fit a version that is in use, or it is a standby although it
+    /// was configured to join a cluster. Otherwise <see langword="null"/>.
     /// </summary>
     public string? Warning { get; init; }
 }

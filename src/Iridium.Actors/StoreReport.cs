@@ -28,7 +28,7 @@ internal sealed record HeldSnapshot(string Holder, long Transactions, TimeSpan? 
 /// <param name="Silence">
 /// How long ago it last wrote to the store, by the database's clock. A live node does so every few seconds.
 /// </param>
-/// <param name="IsJoining">Whether it is still looking for its cluster.</param>
+/// <param name="IsStandby">Whether it is no member, and has no lease.</param>
 /// <param name="Problem">Why it has not joined, if it knows; otherwise <see langword="null"/>.</param>
 /// <param name="Release">Its version of Iridium.</param>
 /// <param name="HostFunctions">The qualified names of its host functions.</param>
@@ -36,7 +36,7 @@ internal sealed record RegisteredNode(
     string Alias,
     string Address,
     TimeSpan Silence,
-    bool IsJoining,
+    bool IsStandby,
     string? Problem,
     string Release,
     ImmutableArray<string> HostFunctions

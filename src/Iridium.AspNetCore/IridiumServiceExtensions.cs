@@ -59,8 +59,8 @@ public static partial class IridiumWebExtensions
 
     /// <summary>
     /// Adds the check <c>iridium</c>, with the tag <c>ready</c>. It is unhealthy while the node cannot serve calls:
-    /// before it has joined its cluster, while it cannot reach its store, and while it drains. Use it for readiness,
-    /// never for liveness. It is degraded while the node's host functions do not fit a version that is in use.
+    /// while it starts, while it cannot reach its store, and while it drains. Use it for readiness, never for liveness.
+    /// It is degraded while the node has a <see cref="NodeStatus.Warning"/>.
     /// </summary>
     /// <param name="builder">The result of <c>AddHealthChecks()</c>.</param>
     /// <returns>The same builder.</returns>

@@ -38,9 +38,11 @@ internal sealed class ChangeNotices(ClusterMembership membership, Transmitter tr
     /// <summary>Subscribes this node to a page of instances, for a few renewal intervals.</summary>
     public void Subscribe(long[] instances)
     {
-        var request = new FollowPrograms(membership.Alias, [.. instances]);
-        foreach (Peer peer in membership.View.Nodes.Where(peer => peer.Profile.Alias != membership.Alias))
-            _ = TellAsync(peer.Profile.Alias, request);
+        ClusterView view = membership.View;
+        var request = new FollowPrograms(view.Self.UniqueName, [.. instances]);
+        IEnumerable<Peer> members = view.Nodes.Where(peer => peer.Profile.Alias != membership.Alias);
+        foreach (Peer peer in members.Concat(view.Relayed.Where(view.HasLease)))
+            _ = TellAsync(peer.Name, request);
     }
 
     public void OnSubscribed(FollowPrograms request)

@@ -65,6 +65,8 @@ internal enum RareBranch
     LeaseExpired,
     LeaseLost,
     LeaseDenied,
+    BecameStandby,
+    MessageRelayed,
     LeaseRevoked,
     RewindAccepted,
     WriteProbeFailed,

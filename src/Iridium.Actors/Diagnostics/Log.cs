@@ -120,6 +120,17 @@ internal static partial class Log
     [LoggerMessage(21, LogLevel.Warning, "This node has not joined its cluster, and keeps trying. {Reason}")]
     public static partial void NotJoined(this ILogger logger, string reason);
 
+    [LoggerMessage(
+        110,
+        LogLevel.Information,
+        "Node {Node} runs the programs of this store, and this node is not in a cluster with it. This node is a "
+            + "standby: it serves requests through the store, and takes over when no other node has a lease"
+    )]
+    public static partial void BecameStandby(this ILogger logger, string node);
+
+    [LoggerMessage(111, LogLevel.Information, "This node is no longer a standby, and runs programs")]
+    public static partial void LeftStandby(this ILogger logger);
+
     [LoggerMessage(22, LogLevel.Error, "This node stops, because {Reason}. Restart it to rejoin its cluster")]
     public static partial void Removed(this ILogger logger, string reason);
 

@@ -58,6 +58,8 @@ internal sealed class GuardianActor : ReceiveActor
             Context.ActorOf(Props.Create(() => new LargeBodyActor()), LargeBodies.ActorName);
         if (node.Session.IsConfigured)
         {
+            var relay = ActivatorUtilities.CreateInstance<RelayActor.Parts>(_parts);
+            routes.Relay = Context.ActorOf(Props.Create(() => new RelayActor(relay)), "relay");
             var inbox = ActivatorUtilities.CreateInstance<InboxActor.Parts>(_parts);
             node.Inbox.Actor = Context.ActorOf(Props.Create(() => new InboxActor(inbox)), "inbox");
             Context.ActorOf(SchedulerProps(node), "scheduler");

@@ -52,10 +52,12 @@ internal sealed class JobMachine(IJobHost host)
 
     /// <summary>
     /// The oldest node that hosts programs runs the jobs. If there is none, every node runs the deletions, because they
-    /// need only the store, and may be what frees a full disk.
+    /// need only the store, and may be what frees a full disk. A standby leaves them to the lease holders.
     /// </summary>
     private bool IsResponsible =>
-        host.View.Coordinator is not { } oldest || oldest.Profile.Id == host.View.Self.Profile.Id;
+        host.View.Coordinator is { } oldest
+            ? oldest.Profile.Id == host.View.Self.Profile.Id
+            : !host.View.HasRelayedHolder;
 
     /// <summary>Call this regularly. The coordinator's poll finds new jobs, so an idle cluster needs no read.</summary>
     public void OnTick()

@@ -90,13 +90,13 @@ internal sealed class ClusterMembership
             _actor.Task.Result.Tell(new MembershipActor.SendHello(), ActorRefs.NoSender);
     }
 
-    /// <summary>Sets the <see cref="ClusterView.Leases"/>.</summary>
-    public void SetLeases(ImmutableHashSet<long> leases)
+    /// <summary>Sets the <see cref="ClusterView.Leases"/> and the <see cref="ClusterView.Relayed"/> nodes.</summary>
+    public void SetLeases(ImmutableHashSet<long> leases, ImmutableArray<Peer> relayed)
     {
         lock (_lock)
         {
-            if (!leases.SetEquals(_view.Leases))
-                Publish(_view with { Leases = leases });
+            if (!leases.SetEquals(_view.Leases) || !relayed.SequenceEqual(_view.Relayed))
+                Publish(_view with { Leases = leases, Relayed = relayed });
         }
     }
 

@@ -34,6 +34,18 @@ internal sealed record ClusterView(Peer Self)
     /// </summary>
     public ImmutableHashSet<long> Leases { get; init; } = [];
 
+    /// <summary>
+    /// The nodes that this one reaches only through the store: for a standby all others, and for those the standbys.
+    /// They have no part in membership or placement.
+    /// </summary>
+    public ImmutableArray<Peer> Relayed { get; init; } = [];
+
+    /// <summary>The <see cref="Nodes"/> and the <see cref="Relayed"/> ones: whom an announcement must reach.</summary>
+    public ImmutableArray<Peer> Everyone => Relayed.IsEmpty ? Nodes : [.. Nodes, .. Relayed];
+
+    /// <summary>Whether a node that this one reaches only through the store runs the programs.</summary>
+    public bool HasRelayedHolder => Relayed.Any(HasLease);
+
     /// <summary>The members as people see them, by address. It is empty without a cluster.</summary>
     public ImmutableArray<ClusterMember> Descriptions { get; init; } = [];
 
@@ -55,6 +67,9 @@ internal sealed record ClusterView(Peer Self)
 
     /// <summary>The nodes on which this node can have named programs activated.</summary>
     public IEnumerable<Peer> Hosts => Nodes.Where(IsHost);
+
+    /// <summary>The nodes to which this node can send a request for a named program.</summary>
+    public IEnumerable<Peer> Destinations => Relayed.IsEmpty || Hosts.Any() ? Hosts : Relayed.Where(IsHost);
 
     public bool IsHost(Peer peer) => peer.IsAvailable && AcceptsPrograms(peer);
 
@@ -78,6 +93,14 @@ internal sealed record ClusterView(Peer Self)
 
     public Peer? Find(long id) => Nodes.FirstOrDefault(node => node.Profile.Id == id);
 
+    /// <summary>Finds the node that a request names by its <see cref="Peer.Name"/>.</summary>
+    /// <remarks>A standby can join while a request for it is repeated, so a member keeps its unique name.</remarks>
+    public Peer? FindRecipient(string name) =>
+        name == Self.Profile.Alias ? Self : Find(name) ?? Everyone.FirstOrDefault(node => node.UniqueName == name);
+
+    /// <summary>Finds the owner of a program, which can be a relayed node.</summary>
+    public Peer? FindOwner(long id) => Everyone.FirstOrDefault(node => node.Profile.Id == id);
+
     public GossipMember? Find(MemberId id) => Members.FirstOrDefault(member => member.Id == id);
 
     public bool AcceptsPrograms(Peer peer) => peer.Profile.AcceptsNamedPrograms && HasLease(peer);
@@ -87,7 +110,7 @@ internal sealed record ClusterView(Peer Self)
 /// <param name="IsLeaving">Whether its status is Leaving.</param>
 internal sealed record GossipMember(MemberId Id, bool IsReachable, bool IsLeaving = false);
 
-/// <summary>An Iridium node of the cluster.</summary>
+/// <summary>An Iridium node of the cluster, or one that shares its store.</summary>
 /// <param name="Guardian">Its <c>/user/iridium</c> actor.</param>
 /// <param name="IsLeaving">Whether its status is Leaving, Exiting or Down.</param>
 internal sealed record Peer(
@@ -104,4 +127,12 @@ internal sealed record Peer(
     public MemberId Member => new($"{Address}", Uid);
 
     public bool IsAvailable => IsReachable && !IsLeaving;
+
+    /// <summary>Whether it is one of the <see cref="ClusterView.Relayed"/> nodes.</summary>
+    public bool IsRelayed { get; init; }
+
+    /// <summary>How a request names it. Only members have distinct aliases.</summary>
+    public string Name => IsRelayed ? UniqueName : Profile.Alias;
+
+    public string UniqueName => $"{Profile.Alias}#{Profile.Id:x}";
 }

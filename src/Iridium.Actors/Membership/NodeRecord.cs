@@ -56,6 +56,12 @@ internal sealed record NodeRecord(long Id, string Alias, MemberId Member)
     /// <summary>The qualified names of its host functions. They are written for operators, and not read back.</summary>
     public ImmutableArray<string> HostFunctions { get; init; } = [];
 
+    /// <inheritdoc cref="Protocol.NodeProfile.Level"/>
+    public int Level { get; init; } = Compatibility.Level;
+
+    /// <summary>Whether it is no member and has no lease: a standby, or a node that is about to join.</summary>
+    public bool IsOutside => Member.Uid == 0 && !HasLease;
+
     /// <summary>The node's name in messages. A member without a row has only an address.</summary>
     public string Name => Alias.Length > 0 ? Alias : Member.Address;
 }

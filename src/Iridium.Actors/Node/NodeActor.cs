@@ -323,7 +323,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
         ((IActorRef)address).Tell(message, (IActorRef?)sender);
 
     void IPlacementHost.Redirect(Peer node, Request request, object sender) =>
-        _parts.Routes.NodeOf(node).Tell(request, (IActorRef)sender);
+        _parts.Routes.Send(node, request, (IActorRef)sender);
 
     void IPlacementHost.OfferUpgrades(ActiveProgram[] programs) =>
         OfferUpgrades(programs, announcement: null, sender: null);

@@ -36,7 +36,7 @@ internal sealed class RevisionConfirmation(NodeServices node, ProgramStore store
     /// <remarks>The message only saves time. A node that it does not reach reads the change with its lease.</remarks>
     private void AskAll(string tenant)
     {
-        foreach (string alias in node.Membership.View.Nodes.Select(peer => peer.Profile.Alias).Distinct())
+        foreach (string alias in node.Membership.View.Everyone.Select(peer => peer.Name).Distinct())
         {
             var request = new PendingRequest(new ProgramId(tenant, "", alias), new ConfirmRevision());
             _ = node.Transmitter.TrySendAsync(request, node.Options.Node.ListTimeout);

@@ -136,7 +136,8 @@ internal sealed class ClientContext(
     )
     {
         NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
-        Peer[] peers = [.. node.Membership.View.Nodes.DistinctBy(peer => peer.Profile.Alias)];
+        ClusterView view = node.Membership.View;
+        Peer[] peers = [.. view.Everyone.Where(peer => Concerns(peer, request, view)).DistinctBy(peer => peer.Name)];
         var responses = peers.Select(peer => AskAsync(peer, tenant, request, timeout?.Invoke(peer), cancellationToken));
         return [.. peers.Zip(await Task.WhenAll(responses).ConfigureAwait(false))];
     }
@@ -156,16 +157,16 @@ internal sealed class ClientContext(
     /// <summary>Ends the activation that had a row. One that misses this is fenced at its next commit.</summary>
     /// <param name="before">The row as it was before it was taken.</param>
     public Task ReleaseAsync(ProgramRecord before) =>
-        before.State.Owner is { } id && accessor.Current!.Membership.View.Find(id) is { } owner
+        before.State.Owner is { } id && accessor.Current!.Membership.View.FindOwner(id) is { } owner
             ? AskAsync(owner, before.Id.Tenant, new Release(before.Id.Name))
             : Task.CompletedTask;
 
     /// <summary>
-    /// Repeats a request until every member has acknowledged it, or has no lease. A node drops its activations before
+    /// Repeats a request until every node has acknowledged it, or has no lease. A node drops its activations before
     /// it gets a new lease, so no activation has missed the request afterward.
     /// </summary>
     /// <remarks>
-    /// A member without a lease is asked once, because it may have taken one since the table was read.
+    /// A node without a lease is asked once, because it may have taken one since the table was read.
     /// </remarks>
     /// <returns>False if this node has stopped first.</returns>
     public async Task<bool> AnnounceAsync(string tenant, INodeRequest request, CancellationToken cancellationToken)
@@ -176,7 +177,7 @@ internal sealed class ClientContext(
         if (node.Session.HasRival)
             await Task.Delay(options.Membership.LeaseDuration, node.Environment.Time, cancellationToken)
                 .ConfigureAwait(false);
-        bool[] areTold = await Task.WhenAll(node.Membership.View.Nodes.Select(TellAsync)).ConfigureAwait(false);
+        bool[] areTold = await Task.WhenAll(node.Membership.View.Everyone.Select(TellAsync)).ConfigureAwait(false);
         return !areTold.Contains(false);
 
         async Task<bool> TellAsync(Peer peer)
@@ -292,6 +293,15 @@ internal sealed class ClientContext(
         }
     }
 
+    /// <summary>A standby runs no named programs, and the id of a script can name only a member.</summary>
+    private static bool Concerns(Peer peer, INodeRequest request, ClusterView view) =>
+        request switch
+        {
+            ListScripts => !peer.IsRelayed,
+            Describe or Release => !peer.IsRelayed || view.HasLease(peer),
+            _ => true,
+        };
+
     private static int SizeOf(IResponse response) =>
         response switch
         {
@@ -320,7 +330,7 @@ internal sealed class ClientContext(
         CancellationToken cancellationToken = default
     )
     {
-        var pending = new PendingRequest(new ProgramId(tenant, "", peer.Profile.Alias), request);
+        var pending = new PendingRequest(new ProgramId(tenant, "", peer.Name), request);
         IResponse? response = await accessor
             .Current!.Transmitter.TrySendAsync(pending, timeout ?? options.Node.ListTimeout, cancellationToken)
             .ConfigureAwait(false);

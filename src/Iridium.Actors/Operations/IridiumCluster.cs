@@ -45,7 +45,8 @@ internal sealed class IridiumCluster(ClientContext context) : IIridiumCluster
                 BudgetBytes = node.Memory.BudgetBytes,
                 Workers = node.Workers.Describe(),
                 Unconfined = node.Workers.LatestReport?.Unconfined,
-                Warning = node.Warning,
+                IsStandby = node.Session.Status.IsStandby,
+                Warning = node.Warning ?? WhyStandby(node),
             };
         }
     }
@@ -59,7 +60,8 @@ internal sealed class IridiumCluster(ClientContext context) : IIridiumCluster
             return "The node is shutting down.";
         if (view.AliasHolder is { } holder)
             return $"The alias {node.Alias} is taken by {holder}.";
-        if (!session.IsStandalone && !view.IsUp && !(view.IsMember && session.HasLease))
+        bool isStandby = session.Status.IsStandby;
+        if (!isStandby && !session.IsStandalone && !view.IsUp && !(view.IsMember && session.HasLease))
         {
             string? reason = node.Membership.JoinProblem ?? (session.IsConfigured ? session.Problem : null);
             return $"The node has not joined its cluster yet. {reason}".TrimEnd();
@@ -70,11 +72,19 @@ internal sealed class IridiumCluster(ClientContext context) : IIridiumCluster
             return null;
         if ((session.Problem ?? session.Status.WriteProblem) is { } problem)
             return problem;
+        if (isStandby)
+            return null;
         bool awaitsLease = !session.HasLease && (!session.IsStandalone || session.Status.IsDemanded);
         if (session.Store is null || awaitsLease)
             return "The node is opening its store.";
         return session.HasLease && !view.Self.Profile.AcceptsNamedPrograms ? "The node is drained." : null;
     }
+
+    /// <summary>Returns why a node that was configured to join a cluster is a standby; null for any other.</summary>
+    private static string? WhyStandby(NodeServices node) =>
+        node.Session.Status is { IsStandby: true, IsStandalone: false } && !node.Membership.View.IsMember
+            ? $"The node is a standby, because it has not joined its cluster. {node.Membership.JoinProblem}".TrimEnd()
+            : null;
 
     public async Task WaitUntilReadyAsync(CancellationToken cancellationToken = default)
     {

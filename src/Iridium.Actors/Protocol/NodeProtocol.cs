@@ -69,7 +69,7 @@ internal sealed record GetActivity : INodeRequest;
 internal sealed record RecentActivity(NodeActivity Activity) : IResponse;
 
 /// <summary>Asks for <see cref="ProgramsChanged"/> about some instances, for the next few seconds.</summary>
-/// <param name="Node">The alias of the node that has live queries of them.</param>
+/// <param name="Node">The unique name of the node that has live queries of them.</param>
 internal sealed record FollowPrograms(string Node, ImmutableArray<long> Instances) : INodeRequest;
 
 internal sealed record ProgramsChanged(ImmutableArray<ProgramChange> Changes) : INodeRequest;

@@ -96,7 +96,10 @@ internal sealed class NodePermits(
     public async Task<bool> ResumeAsync(string limit, string? tenant)
     {
         var resume = new ResumeLimit(limit, IsOfTenant: tenant is not null);
-        return await SendAsync(Keeper, tenant ?? ProgramId.DefaultTenant, resume).ConfigureAwait(false) is Done;
+        // A standby does not know which of the lease holders is the keeper.
+        IEnumerable<Peer> candidates = Keeper is { } keeper ? [keeper] : membership.View.Destinations;
+        var replies = candidates.Select(node => SendAsync(node, tenant ?? ProgramId.DefaultTenant, resume));
+        return (await Task.WhenAll(replies).ConfigureAwait(false)).OfType<Done>().Any();
     }
 
     public IResponse List(ListPermits request)
@@ -144,7 +147,7 @@ internal sealed class NodePermits(
             return node is null
                 ? null
                 : await transmitter
-                    .SendToNodeAsync(node.Profile.Alias, tenant, request, Timeout, cancellationToken)
+                    .SendToNodeAsync(node.Name, tenant, request, Timeout, cancellationToken)
                     .ConfigureAwait(false);
         }
         catch (Exception late) when (late is IridiumTimeoutException or OperationCanceledException)

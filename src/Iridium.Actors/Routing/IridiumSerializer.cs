@@ -44,9 +44,13 @@ internal sealed class IridiumSerializer(ExtendedActorSystem system) : Akka.Seria
         return message;
     }
 
+    /// <summary>Returns a whole message, even if it does not fit into a frame of Akka.Remote.</summary>
+    public byte[] Encode(IIridiumMessage message) =>
+        AppendChecksum(_hyperion.Value.ToBinary(MessageCodec.Encode(message)));
+
     public override byte[] ToBinary(object obj)
     {
-        byte[] bytes = AppendChecksum(_hyperion.Value.ToBinary(MessageCodec.Encode((IIridiumMessage)obj)));
+        byte[] bytes = Encode((IIridiumMessage)obj);
         if (bytes.Length <= LargeBodies.MaxInlineBytes)
             return bytes;
         return obj switch

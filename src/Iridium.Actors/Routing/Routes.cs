@@ -15,6 +15,16 @@ internal sealed class Routes(ClusterMembership membership, IClusterNetwork netwo
 
     public IActorRef LocalRateLimits { get; set; } = ActorRefs.Nobody;
 
-    public ICanTell NodeOf(Peer peer) =>
-        peer.Profile.Id == membership.View.Self.Profile.Id ? LocalNode : network.NodeOf(peer);
+    /// <summary>This node's <see cref="RelayActor"/>, if it has a store.</summary>
+    public IActorRef Relay { get; set; } = ActorRefs.Nobody;
+
+    public void Send(Peer node, Request request, IActorRef sender)
+    {
+        if (node.IsRelayed)
+            Relay.Tell(new RelayActor.Send(node.Profile.Id, request), ActorRefs.NoSender);
+        else if (node.Profile.Id == membership.View.Self.Profile.Id)
+            LocalNode.Tell(request, sender);
+        else
+            network.NodeOf(node).Tell(request, sender);
+    }
 }

@@ -80,7 +80,7 @@ internal sealed class TransmitterActor : ReceiveActor, IWithTimers, ITransmitter
 
     void ITransmitterHost.SendToActivation(object activation, Request request) => ((IActorRef)activation).Tell(request);
 
-    void ITransmitterHost.SendToNode(Peer node, Request request) => _routes.NodeOf(node).Tell(request, Self);
+    void ITransmitterHost.SendToNode(Peer node, Request request) => _routes.Send(node, request, Self);
 
     void ITransmitterHost.NoteDeletion(long number) => _deletion.Raise(number);
 

@@ -18,7 +18,7 @@ namespace Iridium.Actors.Routing;
 /// </para>
 /// <para>
 /// A request goes to the NodeActor of the program's home until the program's VmActor has replied, and directly to that
-/// from then on, until any node loses its lease.
+/// from then on, until any node loses its lease. A standby's requests go to a lease holder, through the store.
 /// </para>
 /// </remarks>
 /// <param name="firstCorrelation">A random number, so that a reply to an earlier process matches no request.</param>
@@ -435,9 +435,10 @@ internal sealed class TransmitterMachine(ITransmitterHost host, long firstCorrel
     {
         bool hasLostNode =
             !_view.Leases.IsSubsetOf(view.Leases) || _view.Nodes.Any(node => view.Find(node.Profile.Id) is null);
-        bool hasFirstHost = !_view.Hosts.Any() && view.Hosts.Any();
+        bool hasLeftRelay = _view.HasRelayedHolder && !view.HasRelayedHolder;
+        bool hasFirstHost = !_view.Destinations.Any() && view.Destinations.Any();
         _view = view;
-        if (hasLostNode)
+        if (hasLostNode || hasLeftRelay)
         {
             _failoverUntil = Now + FailoverMilliseconds;
             foreach (Recipient recipient in _recipients.Values)
@@ -523,7 +524,7 @@ internal sealed class TransmitterMachine(ITransmitterHost host, long firstCorrel
         else if (request.Program.Node is { } alias)
             SendToNode(alias, request, envelope);
         else
-            host.SendToNode(Rendezvous.HomeOf(request.Program, host.View.Hosts) ?? host.View.Self, envelope);
+            host.SendToNode(Rendezvous.HomeOf(request.Program, host.View.Destinations) ?? host.View.Self, envelope);
     }
 
     /// <summary>
@@ -534,9 +535,9 @@ internal sealed class TransmitterMachine(ITransmitterHost host, long firstCorrel
     private IResponse? RefusalByOlderNode(ProgramId program, IRequest body)
     {
         int level = MessageTypes.LevelOf(body);
-        foreach (Peer node in host.View.Nodes)
+        foreach (Peer node in host.View.Everyone)
         {
-            if (node.Profile.Level >= level || (program.Node is { } alias && alias != node.Profile.Alias))
+            if (node.Profile.Level >= level || (program.Node is { } name && name != node.Name))
                 continue;
             string need = $"{node.Profile.Alias} needs {Compatibility.Describe(level)}, for this request";
             return program.Node is null ? new Busy($"node {need}") : new Failed(FailureKind.Rejected, $"Node {need}.");
@@ -547,7 +548,7 @@ internal sealed class TransmitterMachine(ITransmitterHost host, long firstCorrel
     private void SendToNode(string alias, PendingRequest request, Request envelope)
     {
         ClusterView view = host.View;
-        Peer? node = alias == view.Self.Profile.Alias ? view.Self : view.Find(alias);
+        Peer? node = view.FindRecipient(alias);
         if (node is { IsReachable: true })
         {
             host.SendToNode(node, envelope with { NodeId = node.Profile.Id });

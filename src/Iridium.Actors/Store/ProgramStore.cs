@@ -75,6 +75,8 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
 
     public LeaseTable Leases { get; } = new(database);
 
+    public MessageTable Messages { get; } = new(database);
+
     public JobTable Jobs { get; } = new(database);
 
     public BatchTable Batches { get; } = new(database);

@@ -180,7 +180,7 @@ internal sealed class DoctorCommand(
             ? "akka.ssl.tcp"
             : "akka.tcp";
         IEnumerable<string> join = settings.Join is { } peer ? [$"{protocol}://{NodeHocon.SystemName}@{peer}"] : [];
-        IEnumerable<string> members = nodes.Where(node => !node.IsJoining).Select(node => node.Address);
+        IEnumerable<string> members = nodes.Where(node => !node.IsStandby).Select(node => node.Address);
         foreach (string text in members.Union(config.GetStringList("akka.cluster.seed-nodes", [])).Union(join))
         {
             bool isRegistered = nodes.Any(node => node.Address == text);
@@ -294,8 +294,10 @@ internal sealed class DoctorCommand(
         string[] functions = [.. nodes.SelectMany(node => node.HostFunctions).Distinct()];
         foreach (RegisteredNode node in nodes)
         {
-            if (node.IsJoining)
-                Fail(node.Alias, $"has not joined. {node.Problem}");
+            if (node is { IsStandby: true, Problem: { } problem })
+                Fail(node.Alias, $"has not joined, and is a standby. {problem}");
+            else if (node.IsStandby)
+                Write("ok", node.Alias, "is a standby");
             if (node.Release != Release)
                 Warn(node.Alias, $"runs version {node.Release}, and this tool is version {Release}");
             if (functions.Except(node.HostFunctions).ToArray() is { Length: > 0 } missing)

@@ -197,26 +197,21 @@ public sealed class PlacementSpec : MultiNodeSpec
 
     [Fact]
     [Trait("Category", "Long")]
-    public async Task Nodes_without_a_cluster_share_no_store_until_they_join()
+    public async Task Nodes_without_a_cluster_share_no_lease_until_they_join()
     {
         TestNode first = await StartNodeAsync("a"),
             second = await StartNodeAsync("b");
         ProgramHandle counter = await first.DeployAsync("counter", Sources.Counter);
         await counter.Call("add", 1);
 
-        Task<int> blocked = second.Client.GetProgram("counter").Call<int>("add", 1);
-        await TestNode.Until(() =>
-            second.Services.Session.Problem?.Contains("another cluster", StringComparison.Ordinal) == true
-        );
+        Assert.Equal(2, await second.Client.GetProgram("counter").Call<int>("add", 1));
         Assert.False(second.Services.Session.HasLease);
         await second.Cluster.StartClusterAsync();
         await first.Cluster.JoinAsync("127.0.0.1", second.Port);
 
-        // If the join takes long, the call is rejected and does not run.
-        await ((Task)blocked).ConfigureAwait(
-            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
-        );
-        Assert.Equal(blocked.IsCompletedSuccessfully ? 3 : 2, await counter.Call<int>("add", 1));
+        Assert.Equal(3, await counter.Call<int>("add", 1));
+        await TestNode.Until(() => first.Services.Session.HasLease && second.Services.Session.HasLease);
+        Assert.DoesNotContain([first, second], node => node.Cluster.Status.IsStandby);
     }
 
     private static void AddCharge(IIridiumBuilder iridium) =>

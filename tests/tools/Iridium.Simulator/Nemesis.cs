@@ -36,6 +36,12 @@ internal enum Fault
     StoreRewind,
     ClockJump,
     StoreClockJump,
+
+    /// <summary>
+    /// Throughout the run, the nodes are in groups that never reach each other, so all but one group are standbys. Now
+    /// and then, a node that has a lease stops or crashes.
+    /// </summary>
+    Standbys,
 }
 
 /// <summary>Causes faults at random for a while. Several can be in effect at once.</summary>
@@ -84,6 +90,7 @@ internal sealed class Nemesis(Simulation world)
             Fault.AllNodesRestart => Task.WhenAll(Running.Select(one => one.StopAsync())),
             Fault.ViolatedInvariant => ViolateInvariant(node),
             Fault.StoreClockJump => JumpStoreClock(),
+            Fault.Standbys => EndHoldersAsync(),
             Fault.MachineLoss => LoseMachineAsync(node),
             Fault.NodePause => DuringAsync(fault, $"{node} is paused", node.Process.Pause, node.Process.Resume, Long),
             Fault.NodeStutter => RepeatAsync(fault, $"{node} stutters", [() => StutterAsync(node, (1, 2.5), (3, 6))]),
@@ -118,6 +125,12 @@ internal sealed class Nemesis(Simulation world)
         foreach (SimulatedNode node in nodes)
             node.Crash("crashes");
         return Task.CompletedTask;
+    }
+
+    private Task EndHoldersAsync()
+    {
+        SimulatedNode[] holders = [.. Running.Where(node => node.Membership.View.Self.Profile.AcceptsNamedPrograms)];
+        return Random.Chance(0.5) ? Crash(holders) : Task.WhenAll(holders.Select(node => node.StopAsync()));
     }
 
     private static Task ViolateInvariant(SimulatedNode node)

@@ -1,3 +1,4 @@
+using Iridium.Actors.Store;
 using Iridium.Simulator.World;
 
 namespace Iridium.Simulator;
@@ -37,6 +38,27 @@ internal sealed class Settings(Random random, Fault[]? faults = null)
 
     public Fault[] Faults { get; } = faults is [_, ..] ? faults : ChooseFaults(random);
 
+    /// <summary>
+    /// Whether some nodes never reach each other. Those that join through the store are then two releases, each of
+    /// which can form a cluster. Otherwise they have no clustering.
+    /// </summary>
+    public bool HasStandbys => Faults.Contains(Fault.Standbys);
+
+    public Formation Formation =>
+        JoinsThroughStore ? Formation.ThroughStore
+        : HasStandbys ? Formation.Never
+        : Formation.Automatic;
+
+    /// <summary>The aliases of the nodes, in the groups that can reach each other.</summary>
+    public string[][] Groups =>
+        [
+            .. from number in Enumerable.Range(1, Nodes)
+            group $"node{number}" by !HasStandbys ? 0
+            : JoinsThroughStore ? number % 2
+            : number into aliases
+            select aliases.ToArray(),
+        ];
+
     /// <summary>Whether one node stays without the store until the others have finished all work.</summary>
     public bool LeavesNodeCutOff => _mayLeaveNodeCutOff && Nodes > 1;
 
@@ -72,7 +94,7 @@ internal sealed class Settings(Random random, Fault[]? faults = null)
     }
 
     public override string ToString() =>
-        $"{Nodes} nodes that join through {(JoinsThroughStore ? "the store" : "seed nodes")}, "
+        $"{Nodes} nodes with the formation {Formation}, "
         + $"{_maxActivePrograms} active programs and {_maxWorkers} workers each, passivated after "
         + $"{_passivateAfter.TotalSeconds:0.##} s; {Duration.TotalSeconds:0} s of faults: {string.Join(", ", Faults)}";
 

@@ -144,6 +144,9 @@ internal sealed class Simulation : IDisposable
 
     public void StartNodes()
     {
+        string[] aliases = [.. Settings.Groups.SelectMany(group => group)];
+        foreach (string[] group in Settings.Groups.Skip(1))
+            Network.Cuts.Add(new Cut(group, [.. aliases.Except(group)]));
         for (int index = 0; index < Settings.Nodes; index++)
             _ = SuperviseAsync(index);
     }

@@ -88,6 +88,7 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
         [
             new(Ended(ended), () => DeleteEndedAsync(ended)),
             new(ImportTable.Sweepable(), new ImportTable(store.Database).SweepAsync),
+            new(MessageTable.Sweepable, store.Messages.SweepAsync),
             new(PauseTable.Sweepable(now), () => store.Pauses.SweepAsync(now)),
             new(FirstUpTo("iridium_tombstone", "instance", long.MaxValue), store.Deletions.PurgeAnyPageAsync),
             new(DeletionLog.Sweepable(names), () => DeletionLog.SweepAsync(store.Database, names)),

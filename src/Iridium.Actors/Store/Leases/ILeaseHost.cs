@@ -65,7 +65,8 @@ internal interface ILeaseHost
     void Advertise(Func<NodeProfile, NodeProfile> change);
 
     /// <param name="leases">The <see cref="ClusterView.Leases"/>.</param>
-    void Publish(StoreStatus status, ImmutableHashSet<long> leases);
+    /// <param name="relayed">The <see cref="ClusterView.Relayed"/> nodes.</param>
+    void Publish(StoreStatus status, ImmutableHashSet<long> leases, ImmutableArray<Peer> relayed);
 
     /// <summary>Tells operators about a new problem, or with null that it is over.</summary>
     void Report(string? problem);

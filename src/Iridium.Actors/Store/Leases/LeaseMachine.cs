@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Membership;
 using Iridium.Actors.Protocol;
@@ -44,6 +45,10 @@ internal sealed record LeaseOptions(
 /// </code>
 /// The node accepts a rewind, or acquires a new lease, only after all activations of the lost lease have ended. Nothing
 /// that remembers the earlier state can therefore commit, or answer a query, under the new one.
+/// <para>
+/// A node that is no member, and is denied a lease by a running node, is a standby. It keeps asking, and so takes over
+/// when no node has a lease.
+/// </para>
 /// </remarks>
 internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
 {
@@ -67,7 +72,7 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
     /// <summary>When the table was last read; null if an attempt has failed since.</summary>
     private TimeSpan? _readAt;
 
-    /// <summary>The node of another cluster that holds the store, as it was when this node was first denied.</summary>
+    /// <summary>A lease holder outside this node's cluster, as it was when this node was first denied.</summary>
     private (NodeRecord Node, TimeSpan Since)? _rival;
 
     private string? _problem;
@@ -76,6 +81,7 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
     private int _dropsInFlight;
     private bool _hasReportedOutage;
     private bool _isDemanded = settings.Formation == Formation.Never;
+    private bool _isStandby;
     private bool _isSuspended;
     private bool _isDraining;
     private bool _isStopping;
@@ -114,9 +120,11 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
 
     /// <summary>The lease of a cluster that was killed takes a few seconds to lapse, which needs no operator.</summary>
     private bool IsRivalAlive =>
-        _rival is var (rival, since)
-        && host.Now - since > settings.Timing.LeaseDuration
-        && _table.Nodes.Any(node => node.Id == rival.Id && node.RenewedAt != rival.RenewedAt);
+        _rival is var (rival, _) && _table.Nodes.Any(node => node.Id == rival.Id && node.RenewedAt != rival.RenewedAt);
+
+    private bool IsRivalLasting => IsRivalAlive && host.Now - _rival!.Value.Since > settings.Timing.LeaseDuration;
+
+    private bool HasRivalCluster => _rival is not null && host.View.IsMember;
 
     private bool WantsLease
     {
@@ -349,7 +357,7 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
         }
         _step = Step.Renewing;
         _writeBegan = host.Now;
-        bool registers = OwnRow is null && (host.View.IsMember || settings.Formation == Formation.ThroughStore);
+        bool registers = OwnRow is null;
         if (registers || OwnRow is { HasLease: true } or { IsStopping: false })
             host.Renew(DescribeSelf(), registers);
         else
@@ -400,8 +408,7 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
     {
         ClusterView view = host.View;
         NodeRecord? blocker = MembershipPolicy.FindBlocker(_table.Nodes, view);
-        bool isJoining = settings.Formation == Formation.ThroughStore && !view.IsMember;
-        bool isRival = blocker is not null && !isJoining && view.Find(blocker.Member) is null;
+        bool isRival = blocker is not null && view.Find(blocker.Member) is null;
         if (!isRival || _rival?.Node.Id != blocker!.Id)
             _rival = isRival ? (blocker!, host.Now) : null;
         if (isRival)
@@ -409,8 +416,16 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
             Coverage.Reach(RareBranch.LeaseDenied);
             _lease = LeaseStatus.None;
         }
+        // Joining usually fails a few times while the nodes of a cluster start together.
+        bool cannotJoin = settings.Formation == Formation.ThroughStore ? IsRivalLasting : IsRivalAlive;
+        if (cannotJoin && !view.IsMember && !_isStandby)
+        {
+            Coverage.Reach(RareBranch.BecameStandby);
+            settings.Logger.BecameStandby(blocker!.Alias);
+            _isStandby = true;
+        }
         EndRefresh(
-            isRival
+            HasRivalCluster
                     ? $"The store ({settings.Store}) is in use by another cluster, that of node {blocker!.Alias} at "
                         + $"{blocker.Member.Address}. Join it, or set another iridium.store.location."
                 : _lease == LeaseStatus.None ? null
@@ -440,6 +455,7 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
     {
         bool isRegistered = _lease != LeaseStatus.None || OwnRow is { IsStopping: false };
         _lease = LeaseStatus.None;
+        _isStandby = false;
         _step = Step.Returning;
         Advance();
         if (isRegistered)
@@ -451,7 +467,7 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
     private void EndRefresh(string? problem, bool isOutage = false, bool isDenied = false)
     {
         _problem = problem;
-        string? worthReporting = _rival is not null && !IsRivalAlive ? null : problem;
+        string? worthReporting = HasRivalCluster && !IsRivalLasting ? null : problem;
         if (worthReporting != _reported && !(isOutage && _hasReportedOutage))
         {
             _reported = worthReporting;
@@ -485,6 +501,12 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
             Coverage.Reach(RareBranch.LeaseExpired);
             _lease = LeaseStatus.Expired;
         }
+        bool awaitsCluster = settings.Formation == Formation.ThroughStore && !host.View.IsMember;
+        if (_isStandby && _lease == LeaseStatus.Held && !awaitsCluster)
+        {
+            settings.Logger.LeftStandby();
+            _isStandby = false;
+        }
         string? clusterStore = ClusterStoreRule.Find(host.View);
         host.Advertise(profile => profile with { ClusterStoreId = clusterStore });
         foreach (NodeProfile other in host.View.Nodes.Select(peer => peer.Profile))
@@ -508,14 +530,18 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
             IsDemanded = _isDemanded,
             IsStandalone = IsStandalone,
             Problem = Mismatch ?? _problem ?? (isCutOff ? NotRenewed : null),
-            IsProblemLasting = Mismatch is not null || IsRivalAlive,
-            HasRival = _rival is not null,
+            IsProblemLasting = Mismatch is not null || (HasRivalCluster && IsRivalLasting),
+            IsStandby = _isStandby && !_isDraining,
+            HasRival = HasRivalCluster,
             WriteProblem = _writeProblem,
             Nodes = _table.Nodes,
             Revisions = _table.Revisions,
         };
         IEnumerable<NodeRecord> holders = _table.Nodes.Where(node => node.HasLease && (isHeld || node.Id != Self.Id));
-        host.Publish(status, IsUsable ? [.. holders.Select(node => node.Id)] : []);
+        ImmutableArray<Peer> relayed = IsUsable
+            ? StandbyPolicy.FindRelayed(_table.Nodes, isCurrent: _readAt is not null, host.View, settings.Timing)
+            : [];
+        host.Publish(status, IsUsable ? [.. holders.Select(node => node.Id)] : [], relayed);
         host.Advertise(profile => profile with { AcceptsNamedPrograms = isHeld && !_isDraining });
     }
 }

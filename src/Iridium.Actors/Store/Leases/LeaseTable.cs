@@ -39,12 +39,12 @@ internal sealed class LeaseTable(SqlDatabase database)
     /// <summary>The recipes of this node's application. Set them before the node registers.</summary>
     public IReadOnlyList<RecipeVersion> Recipes { get; set; } = [];
 
-    /// <summary>Lists the nodes that host programs, and those that are still joining.</summary>
+    /// <summary>Lists the nodes that host programs, and the standbys.</summary>
     public static ValueTask<List<RegisteredNode>> DescribeAsync(SqlTransaction transaction) =>
         transaction.QueryAsync(
             $"""
             SELECT alias, address, renewed_at, {Db.Now} AS now,
-                (uid IS NULL AND is_revoked AND NOT has_crashed) AS is_joining,
+                (uid IS NULL AND is_revoked AND NOT has_crashed) AS is_standby,
                 problem, iridium_version, host_functions
             FROM iridium_node WHERE is_removed = FALSE AND (is_stopping = FALSE OR is_revoked = FALSE) ORDER BY alias
             """,
@@ -52,7 +52,7 @@ internal sealed class LeaseTable(SqlDatabase database)
                 row.Text("alias"),
                 row.Text("address"),
                 (row.Time("now") - row.Time("renewed_at")).Duration(),
-                row.Bool("is_joining"),
+                row.Bool("is_standby"),
                 row.TextOrNull("problem"),
                 row.Text("iridium_version"),
                 [.. row.Text("host_functions").Split(' ', StringSplitOptions.RemoveEmptyEntries)]
@@ -230,9 +230,9 @@ internal sealed class LeaseTable(SqlDatabase database)
         transaction.Add(
             $"""
             INSERT INTO iridium_node
-                (id, alias, address, uid, iridium_version, host_functions, recipes, registered_at, renewed_at,
+                (id, alias, address, uid, iridium_version, level, host_functions, recipes, registered_at, renewed_at,
                     is_revoked)
-            VALUES ({node.Id}, {node.Alias}, {node.Member.Address}, NULLIF({node.Member.Uid}, 0), {Release},
+            VALUES ({node.Id}, {node.Alias}, {node.Member.Address}, NULLIF({node.Member.Uid}, 0), {Release}, {node.Level},
                 {string.Join(' ', node.HostFunctions)}, {RecipeVersion.Format(Recipes)}, {Db.Now}, {Db.Now}, TRUE)
             ON CONFLICT (id) DO NOTHING
             """
@@ -297,10 +297,10 @@ internal sealed class LeaseTable(SqlDatabase database)
                 FROM owners WHERE id IS NOT NULL
             )
             SELECT n.id AS id, alias, address, uid, is_revoked, has_crashed, is_stopping, is_removed,
-                o.id IS NOT NULL AS owns_programs, registered_at, renewed_at, unreachable
+                o.id IS NOT NULL AS owns_programs, registered_at, renewed_at, unreachable, level
             FROM iridium_node n LEFT JOIN owners o ON o.id = n.id
             UNION ALL
-            SELECT id, '', '', NULL, TRUE, TRUE, FALSE, FALSE, TRUE, NULL, NULL, ''
+            SELECT id, '', '', NULL, TRUE, TRUE, FALSE, FALSE, TRUE, NULL, NULL, '', 0
             FROM owners WHERE id IS NOT NULL AND id NOT IN (SELECT id FROM iridium_node)
             ORDER BY 1
             """;
@@ -338,6 +338,7 @@ internal sealed class LeaseTable(SqlDatabase database)
                 IsStopping = row.Bool("is_stopping"),
                 IsRemoved = row.Bool("is_removed"),
                 OwnsPrograms = row.Bool("owns_programs"),
+                Level = row.Int("level"),
                 RegisteredAt = row.TimeOrNull("registered_at") ?? DateTimeOffset.UnixEpoch,
                 RenewedAt = row.TimeOrNull("renewed_at") ?? DateTimeOffset.UnixEpoch,
                 Unreachable =

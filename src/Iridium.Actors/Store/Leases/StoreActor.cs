@@ -190,10 +190,10 @@ internal sealed class StoreActor : ReceiveActor, IWithTimers, ILeaseHost
 
     void ILeaseHost.Advertise(Func<NodeProfile, NodeProfile> change) => _parts.Membership.UpdateProfile(change);
 
-    void ILeaseHost.Publish(StoreStatus status, ImmutableHashSet<long> leases)
+    void ILeaseHost.Publish(StoreStatus status, ImmutableHashSet<long> leases, ImmutableArray<Peer> relayed)
     {
         StoreStatus before = _parts.Session.Publish(status);
-        _parts.Membership.SetLeases(leases);
+        _parts.Membership.SetLeases(leases, relayed);
         if (before.Lease != status.Lease)
             Context.System.EventStream.Publish(new LeaseChanged(status.Lease));
     }

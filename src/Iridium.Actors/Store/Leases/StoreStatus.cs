@@ -59,7 +59,13 @@ internal sealed record StoreStatus
     /// </summary>
     public bool IsProblemLasting { get; init; }
 
-    /// <summary>Whether this node has been denied a lease, because a node of another cluster has one.</summary>
+    /// <summary>
+    /// Whether the node serves through the store, because it cannot reach the holder of a lease. It stays a standby
+    /// until it runs programs itself, so that it is ready throughout a takeover.
+    /// </summary>
+    public bool IsStandby { get; init; }
+
+    /// <summary>Whether this member has been denied a lease, because a node of another cluster has one.</summary>
     public bool HasRival { get; init; }
 
     /// <summary>Why commits fail although the store answers; null if they are not known to.</summary>

@@ -55,10 +55,24 @@ CREATE TABLE iridium_node (
     problem TEXT,                           -- Why it cannot join.
     applied_revision INTEGER,               -- It obeys every pause up to this revision of the store.
     iridium_version TEXT NOT NULL,
+    level INTEGER NOT NULL DEFAULT 0,       -- Its compatibility level, which limits the messages that it gets.
     host_functions TEXT NOT NULL,
     recipes TEXT NOT NULL DEFAULT '',       -- Those of its application, each as NAME=VERSION, with slashes between.
     PRIMARY KEY (id)
 );
+
+-- The messages between a standby and another node, until their recipient has read them. Any of them may be lost.
+CREATE TABLE iridium_message (
+    number INTEGER PRIMARY KEY AUTOINCREMENT,
+    sender INTEGER NOT NULL,                -- The id of a node.
+    recipient INTEGER NOT NULL,
+    written_at TIMESTAMP NOT NULL,
+    data BLOB NOT NULL
+);
+-- The poll of a node for its recent messages.
+CREATE INDEX iridium_message_recipient ON iridium_message (recipient, written_at);
+-- The messages that nobody has read in time.
+CREATE INDEX iridium_message_age ON iridium_message (written_at);
 
 -- ============================================================
 -- Tenants

@@ -41,9 +41,11 @@ internal sealed class ReleaseWorkload(Simulation world, Clients clients) : Workl
         }
     }
 
-    /// <remarks>A node that stays cut off could be the only one with its release.</remarks>
+    /// <remarks>A standby, or a node that stays cut off, could be the only one with its release.</remarks>
     public override Task RunAsync() =>
-        World.Settings.LeavesNodeCutOff ? Task.CompletedTask : WhileBusyAsync(3, ShipAsync);
+        World.Settings.LeavesNodeCutOff || World.Settings.HasStandbys
+            ? Task.CompletedTask
+            : WhileBusyAsync(3, ShipAsync);
 
     public override Task CheckAsync() => Task.CompletedTask;
 

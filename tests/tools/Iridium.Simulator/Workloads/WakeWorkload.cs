@@ -65,9 +65,12 @@ internal sealed class WakeWorkload(Simulation world, Clients clients) : Workload
         // The caller of a quarantined program gets an error, and never learns of the call's real end.
         if (World.HasClockJumped || World.HasQuarantined)
             return;
-        foreach (Family family in _families.Where(one => World.Items.IsSafe(one.Item)).Take(6))
-        {
+        // A family that is still starting would compete for the tenant's places while the deadline runs.
+        List<Family> safe = _families.FindAll(one => World.Items.IsSafe(one.Item));
+        foreach (Family family in safe)
             await World.UntilAsync($"'{family.Child.Name}' waits", () => World.Host.Has("waiting", family.Item));
+        foreach (Family family in safe.Take(6))
+        {
             if (!family.HasEnded)
                 await EndAsync(family);
             TimeSpan ended = Now;

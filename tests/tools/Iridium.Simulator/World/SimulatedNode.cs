@@ -59,8 +59,9 @@ internal sealed class SimulatedNode : ILogger
             Props.Create(() => new MemberActor(membership))
         );
         Gossip = new SimulatedCluster(world, this);
-        Formation formation = world.Settings.JoinsThroughStore ? Formation.ThroughStore : Formation.Automatic;
-        var cluster = new ClusterBinding(Membership, Gossip, formation, IsDowningProvider: true, Transmitters: 1);
+        Formation formation = world.Settings.Formation;
+        bool isDowningProvider = formation != Formation.Never;
+        var cluster = new ClusterBinding(Membership, Gossip, formation, isDowningProvider, Transmitters: 1);
         _services = new NodeFactory(context, this, _provider).Start(_system, cluster);
         _services.Workers.SetSupervisor(start =>
         {
@@ -111,10 +112,25 @@ internal sealed class SimulatedNode : ILogger
     public int ActivePrograms => _services.Memory.Programs;
 
     /// <summary>Whether a load balancer would have sent it requests at some time.</summary>
-    public bool TakesRequests => Process.IsRunning && !IsStopping && Membership.View.IsMember;
+    public bool TakesRequests => Process.IsRunning && !IsStopping && HasBeenReady;
 
-    /// <summary>Whether it can have programs activated on every node, and so no node is about to be removed.</summary>
-    public bool IsSettled => TakesRequests && Gossip.IsMember && Membership.View.Hosts.Count() == _world.Settings.Nodes;
+    /// <summary>
+    /// Whether it can have programs activated on every node of one group, and so no node is about to be removed.
+    /// </summary>
+    public bool IsSettled
+    {
+        get
+        {
+            IEnumerable<string> hosts = Membership.View.Destinations.Select(peer => peer.Profile.Alias);
+            bool knowsGroup = _world.Settings.Groups.Any(group => group.Order().SequenceEqual(hosts.Order()));
+            return TakesRequests && knowsGroup && (Gossip.IsMember || !Membership.View.IsMember);
+        }
+    }
+
+    private bool HasBeenReady =>
+        field |=
+            Membership.View.IsMember
+            || _services.Session.Status is { IsStandby: true } or { IsStandalone: true, HasLease: true };
 
     public IridiumClient Client => _provider.GetRequiredService<IridiumClient>();
 
@@ -250,7 +266,7 @@ internal sealed class SimulatedNode : ILogger
             Workloads.RecipeWorkload.AddTo(iridium, Alias, life);
         services.AddSingleton<INotebookToolProvider>(_world.Host);
         // The first node usually coordinates, and has no handler. Of the others, one can stay without the store.
-        if (Alias != "node1" || _world.Settings.Nodes < 3)
+        if (Alias != "node1" || _world.Settings.Nodes < 3 || _world.Settings.HasStandbys)
         {
             services.AddSingleton(new Workloads.HealthWorkload.Handler(_world, this));
             iridium.AddHealthEventHandler<Workloads.HealthWorkload.Handler>(
