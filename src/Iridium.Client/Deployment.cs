@@ -239,6 +239,12 @@ public sealed record DeployOptions
     /// <summary>Whether the caller may not read the tenant's events, and so gets only the backtest's numbers.</summary>
     internal bool HidesEvents { get; init; }
 
+    /// <summary>
+    /// From when on the new version also gets the logged events of types to which the previous one has not subscribed;
+    /// null for none.
+    /// </summary>
+    internal DateTimeOffset? CatchUpSince { get; init; }
+
     /// <summary>The version of the recipe whose source is deployed; null for any other source.</summary>
     internal int? RecipeVersion { get; init; }
 }

@@ -151,6 +151,7 @@ internal sealed class Deployer(
         {
             Handlers = template.StoredHandlers is { } handlers ? Handler.Format(Handler.Parse(handlers)) : null,
             RecipeVersion = template.RecipeVersion,
+            CatchUpSince = options.CatchUpSince,
             Canary = options.CanaryPercent is { } percent
                 ? new Canary(percent, candidate.Current!.Stable.Version)
                 : null,

@@ -402,6 +402,9 @@ internal sealed record DeploymentRecord(
     /// <summary>The <see cref="Template.RecipeVersion"/> of a version that is added. It is not read back.</summary>
     public int RecipeVersion { get; init; }
 
+    /// <summary>The <see cref="DeployOptions.CatchUpSince"/> of a version that is added. It is not read back.</summary>
+    public DateTimeOffset? CatchUpSince { get; init; }
+
     /// <inheritdoc cref="Deployment.RecipeProblem"/>
     public string? RecipeProblem { get; init; }
 

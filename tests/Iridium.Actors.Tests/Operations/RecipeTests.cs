@@ -349,6 +349,36 @@ public sealed class RecipeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_new_handler_gets_the_events_that_its_release_has_published_before_the_rollout()
+    {
+        TestNode blue = await StartAsync(1, First);
+        await InstallAsync(blue, "a");
+        await InstallAsync(blue, "off");
+        await blue.Client.ForTenant("off").GetDeploymentHandle(Name).SetStateAsync(DeploymentState.Disabled);
+        await PublishAsync(blue, "a", "invoice.paid", "before the release");
+        _store.Execute($"UPDATE iridium_event SET published_at = {TestStore.Time(DateTimeOffset.UtcNow.AddHours(-1))}");
+        _store.Execute(
+            $"UPDATE iridium_deployment SET deployed_at = {TestStore.Time(DateTimeOffset.UtcNow.AddHours(-2))}"
+        );
+        TestNode green = await StartAsync(2, Second + "\n@on('invoice.paid')\ndef thank(event): send(event.subject)");
+        await green.Cluster.WaitUntilReadyAsync().WaitAsync(TestNode.Patience);
+        Assert.Equal("first 1 7", await RemindAsync(green, "a"));
+        foreach (string tenant in (string[])["a", "off", "late"])
+            await PublishAsync(green, tenant, "invoice.paid", $"during the release, for {tenant}");
+        await InstallAsync(blue, "late");
+
+        await blue.DisposeAsync();
+
+        await WaitForRolloutAsync(green);
+        await TestNode.Until(() => _store.Count("iridium_job WHERE status = 'running'") == 0);
+        await TestNode.Until(() => _store.Count("iridium_run WHERE status <> 'succeeded'") == 0);
+        Assert.Equal(["during the release, for a"], _mails);
+
+        static Task PublishAsync(TestNode node, string tenant, string type, string subject) =>
+            node.Client.ForTenant(tenant).PublishAsync(new IridiumEvent(type, null) { Subject = subject });
+    }
+
+    [Fact]
     public async Task Mistakes_of_the_application_are_reported()
     {
         TestNode node = await StartAsync(1, First);

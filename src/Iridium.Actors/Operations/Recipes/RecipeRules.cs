@@ -28,6 +28,26 @@ internal static class RecipeRules
     /// <summary>What fails twice, such as a full quota, usually waits for a person.</summary>
     private static readonly TimeSpan LaterRetry = TimeSpan.FromHours(1);
 
+    /// <summary>
+    /// Releases overlap for minutes or hours. A tenant that has stayed behind for weeks must not get weeks of effects
+    /// at once.
+    /// </summary>
+    private static readonly TimeSpan MaxCatchUp = TimeSpan.FromDays(1);
+
+    /// <summary>A node can publish as soon as it has opened the store, which is just before it registers.</summary>
+    private static readonly TimeSpan RegistrationTime = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// Returns for how long the present release has been running. It has published events all that time, although its
+    /// recipes had to wait for the earlier release to end.
+    /// </summary>
+    /// <param name="nodes">All of them have the version that is rolled out.</param>
+    public static TimeSpan AgeOfRelease(IEnumerable<NodeRecipes> nodes)
+    {
+        TimeSpan age = nodes.Select(node => node.Age).DefaultIfEmpty().Max() + RegistrationTime;
+        return age < MaxCatchUp ? age : MaxCatchUp;
+    }
+
     /// <summary>Records in a new version which version of a recipe it has, if any.</summary>
     /// <param name="installed">The version of the recipe that is being installed; null for any other deploy.</param>
     /// <param name="basis">The version that a rollback returns to, and otherwise the latest one.</param>

@@ -26,6 +26,7 @@ internal sealed class RolloutStep(
     private const int MaxTenants = 16;
 
     private readonly RecipeVersion _recipe = job.Recipe;
+    private DateTimeOffset _releasedAt;
 
     /// <returns>The number of tenants that it acted on.</returns>
     public async Task<int> RunAsync()
@@ -39,6 +40,11 @@ internal sealed class RolloutStep(
         IReadOnlyList<Installation> selected = await store
             .Recipes.ReadAsync(_recipe.Name, [.. job.Selected])
             .ConfigureAwait(false);
+        DateTimeOffset now = node.Clock.Now;
+        IReadOnlyList<NodeRecipes> nodes = await store
+            .Recipes.ListNodesAsync(node.Options.Membership.LeaseDuration, trustsLeases: true)
+            .ConfigureAwait(false);
+        _releasedAt = now - RecipeRules.AgeOfRelease(nodes);
         var outcomes = new JobOutcomeStatus?[selected.Count];
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentDeploys };
         await Parallel
@@ -128,7 +134,12 @@ internal sealed class RolloutStep(
 
     private async Task DeployAsync(Installation installation, CancellationToken cancellationToken)
     {
-        var options = new DeployOptions { ExpectedVersion = installation.Version, HidesEvents = true };
+        var options = new DeployOptions
+        {
+            ExpectedVersion = installation.Version,
+            HidesEvents = true,
+            CatchUpSince = _releasedAt,
+        };
         // This saves each tenant's new managed worker 0.4 s of CPU time for its compiler (benchmark `recipes`).
         // But functions that are supplied for one tenant can come from that tenant, and must stay in its own worker.
         HostFunctions host = await node

@@ -64,6 +64,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
                 return false;
             RecipeTable.ForgetEarlierOffers(transaction, tenant, name);
             await ScheduleTable.AlignAsync(transaction, tenant, name, deployment.DeployedAt);
+            await new Redeliveries(database).CatchUpAsync(transaction, tenant, deployment);
             VersionPruning.Schedule(transaction, tenant, deployment, options.KeptVersions);
             Revisions.Advance(transaction, deployment.Tenant);
             return true;

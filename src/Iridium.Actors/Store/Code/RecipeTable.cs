@@ -25,6 +25,9 @@ internal sealed record RecipeVersion(string Name, int Version)
 /// <summary>A node that runs programs or soon may, and the recipes of its application.</summary>
 internal sealed record NodeRecipes(string Alias, IReadOnlyList<RecipeVersion> Recipes)
 {
+    /// <summary>How long ago it has registered.</summary>
+    public TimeSpan Age { get; init; }
+
     /// <returns>0 if it lacks the recipe.</returns>
     public int VersionOf(string recipe) => Recipes.FirstOrDefault(one => one.Name == recipe)?.Version ?? 0;
 }
@@ -193,10 +196,14 @@ internal sealed class RecipeTable(SqlDatabase database)
     public Task<IReadOnlyList<NodeRecipes>> ListNodesAsync(TimeSpan maxAge, bool trustsLeases) =>
         database.QueryAsync(
             $"""
-            SELECT alias, recipes FROM iridium_node WHERE NOT is_removed AND NOT has_crashed
+            SELECT alias, recipes, registered_at, {Db.Now} AS now FROM iridium_node
+            WHERE NOT is_removed AND NOT has_crashed
                 AND (renewed_at > {Db.NowPlus(-maxAge)} OR (NOT is_revoked AND {trustsLeases})) ORDER BY alias
             """,
             row => new NodeRecipes(row.Text("alias"), RecipeVersion.ParseAll(row.Text("recipes")))
+            {
+                Age = row.Time("now") - row.Time("registered_at"),
+            }
         );
 
     private static SqlText Installed(string recipe) =>

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Iridium.Actors.Store.Sql;
+using Iridium.Palladium.Code;
 
 namespace Iridium.Actors.Store;
 
@@ -12,7 +13,11 @@ internal sealed record RedeliveryScope(
     string? Subject,
     long LastEvent,
     long LastFailed
-);
+)
+{
+    /// <summary>The types that it leaves out, because an earlier version has subscribed to them.</summary>
+    public string[] FormerPatterns { get; init; } = [];
+}
 
 /// <summary>A logged event, and what a redelivery does with it.</summary>
 internal sealed record ExaminedEvent(long Number, StoredEvent Header, long Bytes)
@@ -30,6 +35,8 @@ internal sealed record ExaminedEvent(long Number, StoredEvent Header, long Bytes
 /// <remarks>A step decides and writes under the tenant's lock, so two jobs never deliver one event twice.</remarks>
 internal sealed class Redeliveries(SqlDatabase database)
 {
+    private sealed record BeforeRelease(string? Handlers, DateTimeOffset InstalledAt, long LastEvent, bool IsDisabled);
+
     /// <summary>Bounds a redelivery by the events and the runs that exist now.</summary>
     public async Task<RedeliveryScope> ScopeOfAsync(string tenant, string deployment, RedeliveryOptions options)
     {
@@ -59,10 +66,45 @@ internal sealed class Redeliveries(SqlDatabase database)
             await TenantTable.LockAsync(transaction, scope.Tenant);
             await PauseTable.RequireNoTransferAsync(transaction, scope.Tenant);
             await JobTable.RequireRoomAsync(transaction, job, maxRunning);
-            JobTable.Insert(transaction, job);
-            byte[] definition = JsonSerializer.SerializeToUtf8Bytes(scope);
-            return transaction.Add($"UPDATE iridium_job SET definition = {definition} WHERE id = {job.Id}");
+            return Insert(transaction, job, scope);
         });
+
+    /// <summary>
+    /// Starts a job for the events that a version's new subscriptions have missed, if there can be any. The transaction
+    /// must hold the tenant's lock and add that version, so that each event is either routed to it or examined.
+    /// </summary>
+    public async ValueTask CatchUpAsync(SqlTransaction transaction, long tenant, DeploymentRecord added)
+    {
+        if (added.CatchUpSince is not { } releasedAt)
+            return;
+        SqlText versions = $"FROM iridium_deployment WHERE tenant = {tenant} AND name = {added.Name}";
+        SqlText query = $"""
+            SELECT handlers, (SELECT MIN(deployed_at) {versions}) AS installed_at,
+                COALESCE((SELECT MAX(number) FROM iridium_event WHERE tenant = {tenant}), 0) AS last_event,
+                {DeploymentStates.Of($"{tenant}", $"{added.Name}")} IS NOT DISTINCT FROM 'disabled' AS is_disabled
+            {versions} AND version = {added.Version - 1}
+            """;
+        (string? handlers, DateTimeOffset installedAt, long lastEvent, bool isDisabled) = (
+            await transaction.FindAsync<BeforeRelease>(query)
+        )!;
+        string[] former = PatternsOf(handlers);
+        if (isDisabled || !PatternsOf(added.Handlers).Except(former).Any())
+            return;
+        DateTimeOffset since = releasedAt > installedAt ? releasedAt : installedAt;
+        var scope = new RedeliveryScope(added.Tenant, added.Name, since, Subject: null, lastEvent, LastFailed: 0)
+        {
+            FormerPatterns = former,
+        };
+        long total = await transaction.FindAsync<long>($"SELECT COUNT(*) {EventsOf(scope, after: 0)}");
+        if (total == 0)
+            return;
+        long id = database.Environment.NewAscendingId();
+        var job = JobRecord.New(id, JobAction.Redeliver, added.Tenant, added.Name, rate: null, total, added.DeployedAt);
+        Insert(transaction, job, scope);
+
+        static string[] PatternsOf(string? handlers) =>
+            [.. from one in Handler.Parse(handlers ?? "") where one.Times is null select one.Pattern];
+    }
 
     /// <summary>Returns the events that follow one, and changes nothing.</summary>
     public Task<List<ExaminedEvent>> ExamineAsync(RedeliveryScope scope, long after, int limit) =>
@@ -121,6 +163,13 @@ internal sealed class Redeliveries(SqlDatabase database)
                 : logged.Deliveries.Length > 0 || sent.Contains(logged.Number) ? JobOutcomeStatus.Succeeded
                 : JobOutcomeStatus.Skipped;
         });
+
+    private static SqlStatement Insert(SqlTransaction transaction, JobRecord job, RedeliveryScope scope)
+    {
+        JobTable.Insert(transaction, job);
+        byte[] definition = JsonSerializer.SerializeToUtf8Bytes(scope);
+        return transaction.Add($"UPDATE iridium_job SET definition = {definition} WHERE id = {job.Id}");
+    }
 
     /// <summary>Marks runs as retried, and closes their failures.</summary>
     private static void Replace(SqlTransaction transaction, long tenant, PastRun[] runs, List<LockedProgram> programs)
@@ -203,14 +252,15 @@ internal sealed class Redeliveries(SqlDatabase database)
         return page.ConvertAll(logged =>
             logged with
             {
-                Deliveries = RedeliveryRules.Choose(
-                    subscriber.Route(ScheduleState.Readdress(schedules, scope.Deployment, logged.Header), salt),
-                    [.. runs[logged.Number]],
-                    scope.LastFailed
-                ),
+                Deliveries = RedeliveryRules.Choose(Route(logged.Header), [.. runs[logged.Number]], scope.LastFailed),
                 WasHandled = runs[logged.Number].Any(run => run.HasStarted),
                 Routing = subscriber.Routing,
             }
         );
+
+        EventRoute[] Route(StoredEvent logged) =>
+            scope.FormerPatterns.Any(pattern => EventNames.Matches(pattern, logged.Type))
+                ? []
+                : subscriber.Route(ScheduleState.Readdress(schedules, scope.Deployment, logged), salt);
     }
 }
