@@ -4,9 +4,12 @@ using Iridium.Dashboard;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddSingleton<IMessageSender, LogMessageSender>();
-builder
-    .Services.AddIridium()
-    .UseSqlite(Path.Combine(builder.Environment.ContentRootPath, "iridium.db"))
+IIridiumBuilder automations = builder.Services.AddIridium();
+if (builder.Configuration.GetConnectionString("Iridium") is { } connectionString)
+    automations.UsePostgreSql(connectionString);
+else
+    automations.UseSqlite(Path.Combine(builder.Environment.ContentRootPath, "iridium.db"));
+automations
     .AddEvent<OrderPlaced>("order.placed")
     .AddHostModule<Buyers>("buyers")
     .AddHostModule<Owner>("owner")
