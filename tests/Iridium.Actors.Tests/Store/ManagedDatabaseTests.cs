@@ -134,6 +134,27 @@ public sealed class ManagedDatabaseTests : StoreTest
     }
 
     [PostgreSqlFact]
+    public async Task A_rejected_password_is_fetched_again_before_its_next_refresh()
+    {
+        NpgsqlConnectionStringBuilder settings = await CreateRoleAsync(limit: -1);
+        (string right, string password) = (settings.Password!, "out of date");
+        settings.Password = null;
+        var database = SqlDatabase.Create(StoreLocation.Parse($"{settings}"), NullLogger.Instance, source =>
+            source.UsePeriodicPasswordProvider(
+                (_, _) => ValueTask.FromResult(password),
+                successRefreshInterval: TimeSpan.FromHours(1),
+                failureRefreshInterval: TimeSpan.FromHours(1)
+            )
+        );
+        await using var store = new ProgramStore(database, Options, NullLogger.Instance);
+        await Assert.ThrowsAsync<StoreUnavailableException>(store.OpenAsync);
+
+        password = right;
+
+        await TestNode.Until(async () => await Record.ExceptionAsync(store.OpenAsync) is null);
+    }
+
+    [PostgreSqlFact]
     public async Task Open_connections_serve_a_burst_while_the_password_is_out_of_date()
     {
         ProgramStore store = Connect($"{await CreateRoleAsync(limit: -1)}");

@@ -163,6 +163,12 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
             {
                 continue;
             }
+            catch (PostgresException error) when (PostgreSqlPool.IsRejectedPassword(error) && pool.MayAskAgain)
+            {
+                // A periodic provider would keep the wrong password until its next refresh.
+                ReplacePool(pool);
+                continue;
+            }
             var transaction = new PostgreSqlTransaction(connection, _monitor, isWrite, _searchPath, timeout)
             {
                 RenewDeadline = () => deadline.CancelAfter(Timeout),

@@ -21,6 +21,10 @@ internal sealed class PostgreSqlPool(NpgsqlDataSource source, int size, ILogger 
     /// <summary>How long after a refusal connections are kept. Then other clients can have them.</summary>
     private static readonly TimeSpan ScarcityDuration = TimeSpan.FromSeconds(10);
 
+    /// <summary>Limits the requests to a vault whose password stays wrong.</summary>
+    private static readonly TimeSpan PasswordInterval = TimeSpan.FromSeconds(2);
+
+    private readonly long _createdAt = NodeEnvironment.Default.Milliseconds;
     private readonly Lock _gate = new();
     private readonly Stack<NpgsqlConnection> _kept = [];
 
@@ -33,6 +37,9 @@ internal sealed class PostgreSqlPool(NpgsqlDataSource source, int size, ILogger 
     private NpgsqlException? _refusal;
     private long _refusedAt;
     private bool _isDisposed;
+
+    /// <summary>Whether it is old enough to be replaced for its password, whose provider is then asked again.</summary>
+    public bool MayAskAgain => NodeEnvironment.Default.Milliseconds - _createdAt >= PasswordInterval.TotalMilliseconds;
 
     private TimeSpan SinceRefusal => TimeSpan.FromMilliseconds(NodeEnvironment.Default.Milliseconds - _refusedAt);
 
@@ -53,6 +60,19 @@ internal sealed class PostgreSqlPool(NpgsqlDataSource source, int size, ILogger 
             ),
             // With several hosts, there is an error for each.
             NpgsqlException { InnerException: AggregateException all } => all.InnerExceptions.Any(IsAtLimit),
+            _ => false,
+        };
+
+    /// <summary>Returns whether the server, or PgBouncer, has not accepted a password or a cloud's token.</summary>
+    public static bool IsRejectedPassword(Exception error) =>
+        error is PostgresException refusal
+        && refusal.SqlState switch
+        {
+            PostgresErrorCodes.InvalidPassword or PostgresErrorCodes.InvalidAuthorizationSpecification => true,
+            PostgresErrorCodes.ProtocolViolation => refusal.MessageText.Contains(
+                "authentication failed",
+                StringComparison.Ordinal
+            ),
             _ => false,
         };
 
@@ -151,7 +171,7 @@ internal sealed class PostgreSqlPool(NpgsqlDataSource source, int size, ILogger 
         {
             // Open connections outlive a change of the password, which its provider may not know yet. And with several
             // hosts, Npgsql skips one that has refused, and says that it has found none.
-            bool isPassing = IsScarce || error.SqlState == PostgresErrorCodes.InvalidPassword;
+            bool isPassing = IsScarce || IsRejectedPassword(error);
             if (!IsAtLimit(error) && !(isPassing && _lent + _kept.Count > 0))
                 return false;
             if (!IsScarce)
