@@ -38,7 +38,8 @@ internal sealed class JobSteps(ClientContext context, NodeServices node)
                 .Requests.RunInBackgroundAsync(account, () => RunAsync(step, job, store))
                 .ConfigureAwait(false);
         }
-        catch (Exception failure) when (step.Failures == 0 && !IsOutage(failure))
+        catch (Exception failure)
+            when (step.Failures == 0 && !IsOutage(failure) && failure is not StepPostponedException)
         {
             node.Logger.OperationFailed(failure, $"A step of job {JobRecord.FormatId(step.Job)}");
             throw;
@@ -54,7 +55,7 @@ internal sealed class JobSteps(ClientContext context, NodeServices node)
     private static bool EndsJob(JobRecord job, Exception failure, int earlierFailures) =>
         failure switch
         {
-            StoreUnavailableException => false,
+            StoreUnavailableException or StepPostponedException => false,
             _ when !job.IsBatch => earlierFailures >= MaxUpgradeFailures,
             JobException or InvalidScriptException or TenantSuspendedException or QuotaExceededException => true,
             _ => earlierFailures >= MaxBatchFailures && failure is not NodeUnavailableException,
@@ -84,3 +85,6 @@ internal sealed class JobSteps(ClientContext context, NodeServices node)
         return deleted;
     }
 }
+
+/// <summary>Has a job's step repeated later, however often, because its obstacle will pass.</summary>
+internal sealed class StepPostponedException(Exception obstacle) : Exception(obstacle.Message, obstacle);

@@ -68,7 +68,15 @@ internal sealed class Redeliverer(string tenant, ClientContext context, NodeServ
     {
         if (await _table.FindScopeAsync(job).ConfigureAwait(false) is not { } scope)
             return 0;
-        await AdmitAsync().ConfigureAwait(false);
+        try
+        {
+            await AdmitAsync().ConfigureAwait(false);
+        }
+        catch (IridiumException obstacle)
+            when (scope.IsOfRollout && obstacle is TenantSuspendedException or QuotaExceededException)
+        {
+            throw new StepPostponedException(obstacle);
+        }
         (HashSet<long> failing, HashSet<long> sent) = ([], []);
         List<ExaminedEvent> page = [];
         if (scope.LastFailed > 0)

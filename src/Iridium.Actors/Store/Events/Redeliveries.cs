@@ -17,6 +17,9 @@ internal sealed record RedeliveryScope(
 {
     /// <summary>The types that it leaves out, because an earlier version has subscribed to them.</summary>
     public string[] FormerPatterns { get; init; } = [];
+
+    /// <summary>Whether a rollout has started it. Nobody watches such a job, or would start it again.</summary>
+    public bool IsOfRollout { get; init; }
 }
 
 /// <summary>A logged event, and what a redelivery does with it.</summary>
@@ -94,6 +97,7 @@ internal sealed class Redeliveries(SqlDatabase database)
         var scope = new RedeliveryScope(added.Tenant, added.Name, since, Subject: null, lastEvent, LastFailed: 0)
         {
             FormerPatterns = former,
+            IsOfRollout = true,
         };
         long total = await transaction.FindAsync<long>($"SELECT COUNT(*) {EventsOf(scope, after: 0)}");
         if (total == 0)
