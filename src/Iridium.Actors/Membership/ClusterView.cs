@@ -98,8 +98,8 @@ internal sealed record ClusterView(Peer Self)
     public Peer? FindRecipient(string name) =>
         name == Self.Profile.Alias ? Self : Find(name) ?? Everyone.FirstOrDefault(node => node.UniqueName == name);
 
-    /// <summary>Finds the owner of a program, which can be a relayed node.</summary>
-    public Peer? FindOwner(long id) => Everyone.FirstOrDefault(node => node.Profile.Id == id);
+    /// <summary>Finds a member or a relayed node.</summary>
+    public Peer? FindAny(long id) => Everyone.FirstOrDefault(node => node.Profile.Id == id);
 
     public GossipMember? Find(MemberId id) => Members.FirstOrDefault(member => member.Id == id);
 

@@ -11,7 +11,7 @@ internal static class StandbyPolicy
     /// Returns the <see cref="ClusterView.Relayed"/> nodes. Both ends decide from the same two rows, so each looks for
     /// the messages of the other. Two members never use the store, even if their link is broken.
     /// </summary>
-    /// <param name="isCurrent">Whether the latest attempt to read the table has succeeded.</param>
+    /// <param name="isCurrent">Whether the table has been read lately, and no attempt has failed since.</param>
     public static ImmutableArray<Peer> FindRelayed(
         IReadOnlyList<NodeRecord> table,
         bool isCurrent,

@@ -157,7 +157,7 @@ internal sealed class ClientContext(
     /// <summary>Ends the activation that had a row. One that misses this is fenced at its next commit.</summary>
     /// <param name="before">The row as it was before it was taken.</param>
     public Task ReleaseAsync(ProgramRecord before) =>
-        before.State.Owner is { } id && accessor.Current!.Membership.View.FindOwner(id) is { } owner
+        before.State.Owner is { } id && accessor.Current!.Membership.View.FindAny(id) is { } owner
             ? AskAsync(owner, before.Id.Tenant, new Release(before.Id.Name))
             : Task.CompletedTask;
 

@@ -115,7 +115,7 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
         for (int index = 0; index < records.Count; index++)
         {
             ProgramRecord record = records[index];
-            Peer? owner = record.State.Owner is { } id ? node.Membership.View.FindOwner(id) : null;
+            Peer? owner = record.State.Owner is { } id ? node.Membership.View.FindAny(id) : null;
             var template = await node
                 .Catalog.GetTemplateAsync(tenant, record.Origin.Template.Hex)
                 .ConfigureAwait(false);

@@ -25,11 +25,15 @@ internal sealed class NodePermits(
     private long _latestTicket;
     private long _term;
 
+    /// <summary>The keeper that has last asked for this node's permits.</summary>
+    private long _listedBy;
+
     public RateLimitCatalog Catalog => catalog;
 
     private long Self => membership.View.Self.Profile.Id;
 
-    private Peer? Keeper => KeeperOf(membership.View);
+    /// <remarks>A standby does not know the oldest lease holder, and follows the one that has asked it.</remarks>
+    private Peer? Keeper => KeeperOf(membership.View) ?? FindRelayedKeeper(Volatile.Read(ref _listedBy));
 
     /// <summary>Returns the oldest node that has a lease, if any node has one.</summary>
     public static Peer? KeeperOf(ClusterView view) =>
@@ -37,7 +41,7 @@ internal sealed class NodePermits(
 
     /// <summary>
     /// Returns the nodes that can hold permits. A lease holder that has not said Hello is one, because it may be in
-    /// contact with another keeper.
+    /// contact with another keeper. So is a standby, whose backtests call host functions.
     /// </summary>
     public static long[] MembersOf(ClusterView view) =>
         [
@@ -45,6 +49,7 @@ internal sealed class NodePermits(
             .. from node in view.Nodes
             where view.HasLease(node) || view.Leases.IsEmpty || !node.Profile.HasStore
             select node.Profile.Id,
+            .. from node in view.Relayed where node.IsReachable && !view.HasLease(node) select node.Profile.Id,
         ];
 
     /// <returns>The permit's ticket; null if the call must wait, which it also must without a keeper.</returns>
@@ -96,18 +101,16 @@ internal sealed class NodePermits(
     public async Task<bool> ResumeAsync(string limit, string? tenant)
     {
         var resume = new ResumeLimit(limit, IsOfTenant: tenant is not null);
-        // A standby does not know which of the lease holders is the keeper.
-        IEnumerable<Peer> candidates = Keeper is { } keeper ? [keeper] : membership.View.Destinations;
-        var replies = candidates.Select(node => SendAsync(node, tenant ?? ProgramId.DefaultTenant, resume));
-        return (await Task.WhenAll(replies).ConfigureAwait(false)).OfType<Done>().Any();
+        return await SendAsync(Keeper, tenant ?? ProgramId.DefaultTenant, resume).ConfigureAwait(false) is Done;
     }
 
     public IResponse List(ListPermits request)
     {
         lock (_lock)
         {
-            if (Keeper?.Profile.Id != request.Keeper)
+            if ((KeeperOf(membership.View) ?? FindRelayedKeeper(request.Keeper))?.Profile.Id != request.Keeper)
                 return new Busy("it knows another keeper of the rate limits");
+            Volatile.Write(ref _listedBy, request.Keeper);
             _term = request.Term;
             return new PermitList(
                 [.. _tickets.Values.OfType<HeldPermit>()],
@@ -155,4 +158,7 @@ internal sealed class NodePermits(
             return null;
         }
     }
+
+    private Peer? FindRelayedKeeper(long id) =>
+        membership.View.Relayed.FirstOrDefault(node => node.Profile.Id == id && node.Profile.AcceptsNamedPrograms);
 }

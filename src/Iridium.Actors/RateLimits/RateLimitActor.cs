@@ -228,7 +228,7 @@ internal sealed class RateLimitActor : ReceiveActor, IWithTimers, IRateLimitHost
         async Task<PermitList?> ListAsync()
         {
             await _permits.Catalog.GetAsync().ConfigureAwait(false);
-            Peer? peer = _membership.View.Find(node);
+            Peer? peer = _membership.View.FindAny(node);
             return await _permits.SendAsync(peer, ProgramId.DefaultTenant, request).ConfigureAwait(false) as PermitList;
         }
     }

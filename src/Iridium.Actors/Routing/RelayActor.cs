@@ -29,6 +29,7 @@ internal sealed class RelayActor : ReceiveActor, IWithTimers, IRelayHost
         _parts = parts;
         _machine = new RelayMachine(this);
         Receive<Send>(OnSend);
+        Receive<Fetched>(OnFetched);
         Receive<Written>(written => _machine.OnWritten(written.Tenant, written.Bytes));
         Receive<PollDue>(_ => _machine.OnPollDue());
         Receive<Read>(OnRead);
@@ -48,6 +49,9 @@ internal sealed class RelayActor : ReceiveActor, IWithTimers, IRelayHost
     public sealed record Send(long Node, IIridiumMessage Message);
 
     private sealed record Written(string Tenant, int Bytes);
+
+    /// <param name="Whole">Null if the reply could not be fetched.</param>
+    private sealed record Fetched(long Node, Written Room, Reply? Whole);
 
     private sealed record PollDue;
 
@@ -81,6 +85,11 @@ internal sealed class RelayActor : ReceiveActor, IWithTimers, IRelayHost
         string tenant = TenantOf(send.Message);
         if (_parts.Session.Store is not { } store || !_machine.HasRoom(tenant))
             return;
+        if (send.Message is Reply { Body: LargeBody large })
+        {
+            Fetch(send.Node, tenant, large);
+            return;
+        }
         Coverage.Reach(RareBranch.MessageRelayed);
         byte[] data = _serializer.Encode(send.Message);
         _machine.OnWriting(tenant, data.Length);
@@ -89,6 +98,23 @@ internal sealed class RelayActor : ReceiveActor, IWithTimers, IRelayHost
         store
             .Messages.WriteAsync(tenant, NodeId, send.Node, data)
             .PipeTo(Self, success: () => written, failure: _ => written);
+    }
+
+    /// <summary>Gets a large reply from the member that has sent it, because the standby cannot.</summary>
+    private void Fetch(long node, string tenant, LargeBody large)
+    {
+        _machine.OnWriting(tenant, large.Length);
+        LargeBodies
+            .Of(Context.System)
+            .FetchAsync<Reply>(large)
+            .PipeTo(Self, success: whole => new Fetched(node, new Written(tenant, large.Length), whole));
+    }
+
+    private void OnFetched(Fetched fetched)
+    {
+        _machine.OnWritten(fetched.Room.Tenant, fetched.Room.Bytes);
+        if (fetched.Whole is { } reply)
+            OnSend(new Send(fetched.Node, reply));
     }
 
     private void OnRead(Read read)

@@ -111,7 +111,7 @@ internal sealed class StoreSession(
             }
             catch (TimeoutException) when (reading.Exception?.InnerException is not TimeoutException)
             {
-                if (_status is { Lease: LeaseStatus.Expired, Problem: { } problem })
+                if (_status is ({ Lease: LeaseStatus.Expired } or { IsStandby: true }) and { Problem: { } problem })
                     throw new StoreUnavailableException(problem);
             }
         }

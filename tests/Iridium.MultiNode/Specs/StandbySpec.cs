@@ -110,6 +110,58 @@ public sealed class StandbySpec : MultiNodeSpec
     }
 
     [Fact]
+    public async Task A_large_result_reaches_a_standby_from_each_member_of_a_cluster()
+    {
+        TestNode[] members = await FormClusterAsync("a", "b");
+        TestNode standby = await StartReplicaAsync();
+        await standby.DeployAsync("counter", Sources.Counter);
+        string large = new('x', 300_000);
+
+        // A request goes to the node that its name chooses, so one of the two placements makes that pass it on.
+        foreach (string member in (string[])["a", "b"])
+        {
+            await members[0].Client.GetProgram("counter").StartAsync();
+            await members[0].Client.GetProgram("counter").MoveAsync(member);
+            Assert.Equal(large, await standby.Client.GetProgram("counter").Call<string>("echo", large));
+        }
+    }
+
+    [Fact]
+    public async Task A_standby_shares_the_rate_limits_of_the_replica_that_runs_the_programs()
+    {
+        TestNode first = await StartReplicaAsync(),
+            second = await StartReplicaAsync();
+        await first.Client.RateLimits.SetAsync("crm", tenant: null, new RateLimit { Concurrency = 1 });
+        long? ticket = null;
+
+        await TestNode.Until(async () => (ticket = await AskAsync(second)) is not null);
+        Assert.Null(await AskAsync(first));
+        second.Services.Permits.Return(ticket!.Value);
+
+        await TestNode.Until(async () => await AskAsync(first) is not null);
+
+        static Task<long?> AskAsync(TestNode node) =>
+            node.Services.Permits.AskAsync("crm", "default", isSummoned: false, isTransient: true, default);
+    }
+
+    [Fact]
+    public async Task A_replica_that_has_lost_its_lease_to_a_standby_becomes_one()
+    {
+        TestNode first = await StartReplicaAsync(),
+            second = await StartReplicaAsync();
+        ProgramHandle counter = await first.DeployAsync("counter", Sources.Counter);
+        await counter.Call("add", 1);
+
+        // This is what a standby writes when the lease has lapsed.
+        long id = first.Services.Id;
+        Store.Execute($"UPDATE iridium_node SET is_revoked = (id = {id}), has_crashed = (id = {id})");
+        await TestNode.Until(() => first.Cluster.Status.IsStandby && second.Services.Session.HasLease);
+
+        Assert.Equal(0, Store.Count("iridium_node WHERE has_crashed"));
+        Assert.Equal(2, await counter.Call<int>("add", 1));
+    }
+
+    [Fact]
     public async Task An_event_for_a_new_host_function_waits_for_the_replica_that_has_it()
     {
         TestNode blue = await StartReplicaAsync(),

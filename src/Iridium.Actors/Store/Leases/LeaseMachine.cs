@@ -54,6 +54,8 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
 {
     private const string NotRenewed = "The node has not been able to renew its lease on the store.";
 
+    private const string NotRead = "The standby has not been able to reach the store.";
+
     /// <summary>The rounds that have been requested and not begun, each with those who wait for it.</summary>
     private readonly OrderedDictionary<LeaseRound, List<object>> _requested = [];
 
@@ -522,6 +524,12 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
     {
         bool isHeld = _lease == LeaseStatus.Held;
         bool isCutOff = _lease is LeaseStatus.Expired or LeaseStatus.Lost;
+        // A standby has no lease that could expire while its connection hangs.
+        bool isCurrent = host.Now - _readAt <= settings.Timing.LeaseDuration;
+        string? silence =
+            isCutOff ? NotRenewed
+            : _isStandby && !isCurrent ? NotRead
+            : null;
         var status = new StoreStatus
         {
             IsUsable = IsUsable,
@@ -529,7 +537,7 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
             ExpiresAt = _expiresAt,
             IsDemanded = _isDemanded,
             IsStandalone = IsStandalone,
-            Problem = Mismatch ?? _problem ?? (isCutOff ? NotRenewed : null),
+            Problem = Mismatch ?? _problem ?? silence,
             IsProblemLasting = Mismatch is not null || (HasRivalCluster && IsRivalLasting),
             IsStandby = _isStandby && !_isDraining,
             HasRival = HasRivalCluster,
@@ -539,7 +547,7 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
         };
         IEnumerable<NodeRecord> holders = _table.Nodes.Where(node => node.HasLease && (isHeld || node.Id != Self.Id));
         ImmutableArray<Peer> relayed = IsUsable
-            ? StandbyPolicy.FindRelayed(_table.Nodes, isCurrent: _readAt is not null, host.View, settings.Timing)
+            ? StandbyPolicy.FindRelayed(_table.Nodes, isCurrent, host.View, settings.Timing)
             : [];
         host.Publish(status, IsUsable ? [.. holders.Select(node => node.Id)] : [], relayed);
         host.Advertise(profile => profile with { AcceptsNamedPrograms = isHeld && !_isDraining });

@@ -232,20 +232,24 @@ internal sealed class LeaseTable(SqlDatabase database)
             INSERT INTO iridium_node
                 (id, alias, address, uid, iridium_version, level, host_functions, recipes, registered_at, renewed_at,
                     is_revoked)
-            VALUES ({node.Id}, {node.Alias}, {node.Member.Address}, NULLIF({node.Member.Uid}, 0), {Release}, {node.Level},
-                {string.Join(' ', node.HostFunctions)}, {RecipeVersion.Format(Recipes)}, {Db.Now}, {Db.Now}, TRUE)
+            VALUES ({node.Id}, {node.Alias}, {node.Member.Address}, NULLIF({node.Member.Uid}, 0), {Release},
+                {node.Level}, {string.Join(' ', node.HostFunctions)}, {RecipeVersion.Format(Recipes)}, {Db.Now},
+                {Db.Now}, TRUE)
             ON CONFLICT (id) DO NOTHING
             """
         );
 
     private void Renew(SqlTransaction transaction, NodeRecord node)
     {
+        // A node that has lost its lease and continues as a standby gets no new one, which would clear the mark.
+        bool isMember = node.Member.Uid != 0;
         DeletionLog.ReadLatest(transaction);
         transaction.Add(
             $"""
             UPDATE iridium_node SET renewed_at = {Db.Now}, uid = NULLIF({node.Member.Uid}, 0),
                 is_stopping = {node.IsStopping}, applied_revision = {AppliedRevision},
-                unreachable = {string.Join(' ', node.Unreachable)}, problem = {node.Problem}
+                unreachable = {string.Join(' ', node.Unreachable)}, problem = {node.Problem},
+                has_crashed = (has_crashed AND {isMember})
             WHERE id = {node.Id} AND is_removed = FALSE
             """
         );
