@@ -421,7 +421,7 @@ public sealed class VmOptions
     [Range(1, 1024)]
     public int Threads { get; set; } = Math.Max(1, Environment.ProcessorCount - 1);
 
-    /// <summary>The fuel of one turn. More makes switching cheaper; less lets other programs run sooner.</summary>
+    /// <summary>The fuel of one slice. More makes switching cheaper; less lets other programs run sooner.</summary>
     [Range(1, int.MaxValue)]
     public int SliceFuel { get; set; } = RuntimeOptions.Default.SliceFuel;
 

@@ -28,7 +28,7 @@ internal sealed class CallPermits(
     /// <summary>One response can ask for any pause, and with a shared key it holds up every tenant.</summary>
     private static readonly TimeSpan MaxPause = TimeSpan.FromHours(1);
 
-    /// <summary>When a call asks although nobody has summoned it, as after a return to an earlier release.</summary>
+    /// <summary>When a call asks although nobody has woken it, as after a return to an earlier release.</summary>
     private static readonly TimeSpan Reminder = TimeSpan.FromHours(1);
 
     /// <summary>How soon a call that cannot wait in the store asks again.</summary>
@@ -55,13 +55,13 @@ internal sealed class CallPermits(
 
     /// <summary>Finds a pending call's place in its queue. This comes first, and needs no slot.</summary>
     /// <remarks>An activation can repeat thousands of calls, which must not hold up the tenant's others.</remarks>
-    /// <returns>The outcome that keeps the call waiting; null if it has no place, or has been summoned.</returns>
+    /// <returns>The outcome that keeps the call waiting; null if it has no place, or has been woken.</returns>
     public async ValueTask<HostResultData?> CheckPlaceAsync()
     {
         if (effect.IsDeferred && !IsTransient)
             _place = await node.FindPlaceAsync(activation.Id.Tenant, activation.Record.Instance, effect.Number)
                 .ConfigureAwait(false);
-        return _place is { IsSummoned: false } ? HostResultData.Deferred(Reminder) : null;
+        return _place is { IsWoken: false } ? HostResultData.Deferred(Reminder) : null;
     }
 
     public async ValueTask TakeSlotAsync() =>
@@ -89,11 +89,11 @@ internal sealed class CallPermits(
         node.Catalog.WarnIfUndefined(_limit, function.Name);
         var call = new WaitingCall(_limit, Tenant, activation.Record.Instance, effect.Number);
         // A release of the application, or an operator, can move a call to another limit while it waits.
-        bool isSummoned = _place?.Limit == _limit;
+        bool isWoken = _place?.Limit == _limit;
         _slot!.Dispose();
-        // A burst would otherwise fill the transmitter with requests, which the keeper could only refuse.
+        // A burst would otherwise fill the transmitter with requests, which the issuer could only refuse.
         using RateLimitLease asking = activation.Tenant.PermitRequests.AttemptAcquire();
-        if ((asking.IsAcquired || isSummoned) && await AskWithSlotAsync(isSummoned).ConfigureAwait(false))
+        if ((asking.IsAcquired || isWoken) && await AskWithSlotAsync(isWoken).ConfigureAwait(false))
         {
             _started = _place is null ? null : call;
             return null;
@@ -165,9 +165,9 @@ internal sealed class CallPermits(
         }
     }
 
-    private async Task<bool> AskWithSlotAsync(bool isSummoned)
+    private async Task<bool> AskWithSlotAsync(bool isWoken)
     {
-        if (!await AskAsync(isSummoned, IsTransient, cancelled).ConfigureAwait(false))
+        if (!await AskAsync(isWoken, IsTransient, cancelled).ConfigureAwait(false))
             return false;
         _slot = activation.Tenant.HostCalls.AttemptAcquire();
         if (_slot.IsAcquired)
@@ -175,13 +175,12 @@ internal sealed class CallPermits(
         // A tenant whose slots are taken could otherwise collect permits, and use them all at once.
         ReturnPermit();
         await TakeSlotAsync().ConfigureAwait(false);
-        return await AskAsync(isSummoned: true, IsTransient, cancelled).ConfigureAwait(false);
+        return await AskAsync(isWoken: true, IsTransient, cancelled).ConfigureAwait(false);
     }
 
-    private async Task<bool> AskAsync(bool isSummoned, bool isTransient, CancellationToken cancellationToken)
+    private async Task<bool> AskAsync(bool isWoken, bool isTransient, CancellationToken cancellationToken)
     {
-        _ticket = await node.AskAsync(_limit!, Tenant, isSummoned, isTransient, cancellationToken)
-            .ConfigureAwait(false);
+        _ticket = await node.AskAsync(_limit!, Tenant, isWoken, isTransient, cancellationToken).ConfigureAwait(false);
         if (_ticket is not null)
             Telemetry.RecordRateLimit(_limit!, Tenant, "granted");
         return _ticket is not null;

@@ -131,7 +131,7 @@ internal sealed class HostFunctionCaller(
             while (options.RateLimit is { } limit && ticket is null)
             {
                 ticket = await rateLimits
-                    .AskAsync(limit, tenant.Name, isSummoned: false, isTransient: true, cancelled)
+                    .AskAsync(limit, tenant.Name, isWoken: false, isTransient: true, cancelled)
                     .ConfigureAwait(false);
                 if (ticket is null)
                     await Task.Delay(CallPermits.Repetition, time, cancelled).ConfigureAwait(false);

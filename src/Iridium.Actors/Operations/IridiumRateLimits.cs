@@ -7,8 +7,8 @@ using Iridium.Actors.Store;
 
 namespace Iridium.Actors.Operations;
 
-/// <param name="Running">Null if the keeper has not replied.</param>
-/// <param name="Node">The alias of the keeper; null if it has not replied.</param>
+/// <param name="Running">Null if the issuer has not replied.</param>
+/// <param name="Node">The alias of the issuer; null if it has not replied.</param>
 /// <param name="Tenants">The tenants that have values or a pause of their own, or calls that wait in the store.</param>
 internal sealed record RateLimitDescription(
     string Name,
@@ -40,7 +40,7 @@ internal sealed class IridiumRateLimits(ClientContext context)
     {
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         (Peer Node, IResponse? Response)[] responses = await RefreshAsync(cancellationToken).ConfigureAwait(false);
-        (Peer? keeper, IResponse? states) = responses.FirstOrDefault(one => one.Response is LimitStates);
+        (Peer? issuer, IResponse? states) = responses.FirstOrDefault(one => one.Response is LimitStates);
         IReadOnlyList<WaitingCount> counts = await store.RateLimits.CountWaitingAsync().ConfigureAwait(false);
         RateLimitRules rules = node.Permits.Catalog.Current;
         return [.. rules.Names.Order(StringComparer.Ordinal).Select(Describe)];
@@ -74,10 +74,10 @@ internal sealed class IridiumRateLimits(ClientContext context)
                 limit.PerTenant,
                 limit.Hosts,
                 limit.SharedKey,
-                keeper is null ? null : state?.Running ?? 0,
-                waiting.Values.Sum() + (state?.InLine ?? 0),
+                issuer is null ? null : state?.Running ?? 0,
+                waiting.Values.Sum() + (state?.InMemory ?? 0),
                 state?.PausedFor > TimeSpan.Zero ? node.Clock.Now + state.PausedFor : null,
-                keeper?.Profile.Alias,
+                issuer?.Profile.Alias,
                 [.. tenants]
             );
         }

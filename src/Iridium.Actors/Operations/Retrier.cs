@@ -398,7 +398,7 @@ internal sealed class Retrier(
             long instance = change.Before.Instance;
             if (change.IsCallingHost || await store.PendingCalls.HasApprovedCallAsync(instance).ConfigureAwait(false))
                 return true;
-            if (await store.RateLimits.HasSummonedCallAsync(instance).ConfigureAwait(false))
+            if (await store.RateLimits.HasWokenCallAsync(instance).ConfigureAwait(false))
                 return true;
         }
         return false;

@@ -6,7 +6,7 @@ using Iridium.Actors.Store;
 namespace Iridium.Actors.RateLimits;
 
 /// <summary>
-/// Asks the keeper of the rate limits for permits, and knows which of them this node holds. It is thread-safe.
+/// Asks the issuer for the permits of rate limits, and knows which of them this node holds. It is thread-safe.
 /// </summary>
 internal sealed class NodePermits(
     RateLimitCatalog catalog,
@@ -15,8 +15,8 @@ internal sealed class NodePermits(
     Transmitter transmitter
 )
 {
-    /// <summary>The keeper replies sooner, unless it has failed.</summary>
-    private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(RateLimitLine.PatienceMilliseconds + 1000);
+    /// <summary>The issuer replies sooner, unless it has failed.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(RateLimitQueue.PatienceMilliseconds + 1000);
 
     private readonly Lock _lock = new();
 
@@ -25,7 +25,7 @@ internal sealed class NodePermits(
     private long _latestTicket;
     private long _term;
 
-    /// <summary>The keeper that has last asked for this node's permits.</summary>
+    /// <summary>The issuer that has last asked for this node's permits.</summary>
     private long _listedBy;
 
     public RateLimitCatalog Catalog => catalog;
@@ -33,15 +33,15 @@ internal sealed class NodePermits(
     private long Self => membership.View.Self.Profile.Id;
 
     /// <remarks>A standby does not know the oldest lease holder, and follows the one that has asked it.</remarks>
-    private Peer? Keeper => KeeperOf(membership.View) ?? FindRelayedKeeper(Volatile.Read(ref _listedBy));
+    private Peer? Issuer => IssuerOf(membership.View) ?? FindRelayedIssuer(Volatile.Read(ref _listedBy));
 
     /// <summary>Returns the oldest node that has a lease, if any node has one.</summary>
-    public static Peer? KeeperOf(ClusterView view) =>
+    public static Peer? IssuerOf(ClusterView view) =>
         view.Nodes.FirstOrDefault(node => view.HasLease(node) || view.Leases.IsEmpty);
 
     /// <summary>
     /// Returns the nodes that can hold permits. A lease holder that has not said Hello is one, because it may be in
-    /// contact with another keeper. So is a standby, whose backtests call host functions.
+    /// contact with another issuer. So is a standby, whose backtests call host functions.
     /// </summary>
     public static long[] MembersOf(ClusterView view) =>
         [
@@ -52,11 +52,11 @@ internal sealed class NodePermits(
             .. from node in view.Relayed where node.IsReachable && !view.HasLease(node) select node.Profile.Id,
         ];
 
-    /// <returns>The permit's ticket; null if the call must wait, which it also must without a keeper.</returns>
+    /// <returns>The permit's ticket; null if the call must wait, which it also must without an issuer.</returns>
     public async Task<long?> AskAsync(
         string limit,
         string tenant,
-        bool isSummoned,
+        bool isWoken,
         bool isTransient,
         CancellationToken cancellationToken
     )
@@ -64,16 +64,16 @@ internal sealed class NodePermits(
         long ticket = Interlocked.Increment(ref _latestTicket);
         var ask = new AskPermit(limit, Self, ticket)
         {
-            IsSummoned = isSummoned,
+            IsWoken = isWoken,
             IsTransient = isTransient,
             Declared = catalog.Declared.Find(limit),
         };
         lock (_lock)
             _tickets.Add(ticket, null);
-        var decision = await SendAsync(Keeper, tenant, ask, cancellationToken).ConfigureAwait(false) as PermitDecided;
+        var decision = await SendAsync(Issuer, tenant, ask, cancellationToken).ConfigureAwait(false) as PermitDecided;
         lock (_lock)
         {
-            // The present keeper has had this node's list, and would not count a permit that its predecessor sent late.
+            // The present issuer has had this node's list, and would not count a permit that its predecessor sent late.
             if (decision is { IsGranted: true } && decision.Term == _term)
             {
                 _tickets[ticket] = new HeldPermit(limit, tenant, ticket);
@@ -91,26 +91,26 @@ internal sealed class NodePermits(
     {
         lock (_lock)
             _tickets.Remove(ticket);
-        _ = SendAsync(Keeper, ProgramId.DefaultTenant, new ReturnPermit(Self, ticket));
+        _ = SendAsync(Issuer, ProgramId.DefaultTenant, new ReturnPermit(Self, ticket));
     }
 
-    public Task PauseAsync(string tenant, PauseLimit pause) => SendAsync(Keeper, tenant, pause);
+    public Task PauseAsync(string tenant, PauseLimit pause) => SendAsync(Issuer, tenant, pause);
 
     /// <param name="tenant">Null to end all pauses of the limit.</param>
-    /// <returns>Whether the keeper has confirmed it.</returns>
+    /// <returns>Whether the issuer has confirmed it.</returns>
     public async Task<bool> ResumeAsync(string limit, string? tenant)
     {
         var resume = new ResumeLimit(limit, IsOfTenant: tenant is not null);
-        return await SendAsync(Keeper, tenant ?? ProgramId.DefaultTenant, resume).ConfigureAwait(false) is Done;
+        return await SendAsync(Issuer, tenant ?? ProgramId.DefaultTenant, resume).ConfigureAwait(false) is Done;
     }
 
     public IResponse List(ListPermits request)
     {
         lock (_lock)
         {
-            if ((KeeperOf(membership.View) ?? FindRelayedKeeper(request.Keeper))?.Profile.Id != request.Keeper)
-                return new Busy("it knows another keeper of the rate limits");
-            Volatile.Write(ref _listedBy, request.Keeper);
+            if ((IssuerOf(membership.View) ?? FindRelayedIssuer(request.Issuer))?.Profile.Id != request.Issuer)
+                return new Busy("it knows another issuer of permits");
+            Volatile.Write(ref _listedBy, request.Issuer);
             _term = request.Term;
             return new PermitList(
                 [.. _tickets.Values.OfType<HeldPermit>()],
@@ -134,7 +134,7 @@ internal sealed class NodePermits(
     {
         ProgramStore store = await session.GetAsync().ConfigureAwait(false);
         if (await store.RateLimits.AddAsync(call).ConfigureAwait(false))
-            _ = SendAsync(Keeper, call.Tenant, new NoteWaiting(call.Limit));
+            _ = SendAsync(Issuer, call.Tenant, new NoteWaiting(call.Limit));
     }
 
     /// <returns>Null if there is no such node, it has not replied in time, or the wait was cancelled.</returns>
@@ -159,6 +159,6 @@ internal sealed class NodePermits(
         }
     }
 
-    private Peer? FindRelayedKeeper(long id) =>
+    private Peer? FindRelayedIssuer(long id) =>
         membership.View.Relayed.FirstOrDefault(node => node.Profile.Id == id && node.Profile.AcceptsNamedPrograms);
 }

@@ -12,7 +12,7 @@ namespace Iridium.Actors.RateLimits;
 /// <param name="spentAt">When a predecessor may have started its last call; null if there was none.</param>
 internal sealed class RateGate(bool isClockStill, TimeSpan? spentAt)
 {
-    /// <summary>Bounds the calls that wait in the keeper's memory, however generous the limit is.</summary>
+    /// <summary>Bounds the calls that wait in the issuer's memory, however generous the limit is.</summary>
     private const int MaxRoom = 200;
 
     /// <summary>When the latest batch of starts began.</summary>
@@ -31,7 +31,7 @@ internal sealed class RateGate(bool isClockStill, TimeSpan? spentAt)
 
     public TimeSpan PausedUntil { get; set; }
 
-    /// <summary>How long before its turn a call is summoned, so that its program has time to be activated.</summary>
+    /// <summary>How long before it can start a call is woken, so that its program has time to be activated.</summary>
     public TimeSpan Lookahead => isClockStill ? TimeSpan.Zero : TimeSpan.FromMilliseconds(500);
 
     public int FreeSlots => (Concurrency ?? int.MaxValue) - Running;

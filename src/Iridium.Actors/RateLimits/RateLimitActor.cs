@@ -10,15 +10,15 @@ using Iridium.Actors.Store;
 namespace Iridium.Actors.RateLimits;
 
 /// <summary>
-/// A node's side of the rate limits. While the node is their keeper, this has a <see cref="RateLimitMachine"/>, which
+/// A node's side of the rate limits. While the node is the issuer, this has a <see cref="RateLimitMachine"/>, which
 /// makes all decisions, and performs the effects that the machine asks for.
 /// </summary>
 internal sealed class RateLimitActor : ReceiveActor, IWithTimers, IRateLimitHost
 {
-    /// <summary>How often the keeper looks for waiting calls of which it has not been told.</summary>
+    /// <summary>How often the issuer looks for waiting calls of which it has not been told.</summary>
     private const int SurveyMilliseconds = 5000;
 
-    /// <summary>Trades how promptly the keeper does its periodic work against messages while idle.</summary>
+    /// <summary>Trades how promptly the issuer does its periodic work against messages while idle.</summary>
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly NodePermits _permits;
@@ -97,10 +97,10 @@ internal sealed class RateLimitActor : ReceiveActor, IWithTimers, IRateLimitHost
     protected override bool AroundReceive(Receive receive, object message)
     {
         // A process that wakes from a pause must notice that its lease has expired before it grants anything.
-        FollowKeeper();
+        FollowIssuer();
         bool isHandled = base.AroundReceive(receive, message);
         _machine?.Continue();
-        DateTimeOffset? next = _machine?.NextTurn is { } turn ? _clock.Now + (turn - Now) : null;
+        DateTimeOffset? next = _machine?.ContinueAt is { } at ? _clock.Now + (at - Now) : null;
         if (next is { } due)
             _alarm.Set(due);
         // The calls that waited for a predecessor should not wait for a tick too.
@@ -112,25 +112,25 @@ internal sealed class RateLimitActor : ReceiveActor, IWithTimers, IRateLimitHost
     }
 
     private string? FindWork() =>
-        _isReading || _machine is { IsOpen: false } || _machine?.States.Limits.Any(limit => limit.InLine > 0) == true
+        _isReading || _machine is { IsOpen: false } || _machine?.States.Limits.Any(limit => limit.InMemory > 0) == true
             ? "Calls are about to pass a rate limit."
             : null;
 
-    private void FollowKeeper()
+    private void FollowIssuer()
     {
         ClusterView view = _membership.View;
         bool hasLease = view.HasLease(view.Self);
-        bool isKeeper =
-            NodePermits.KeeperOf(view)?.Profile.Id == view.Self.Profile.Id
+        bool isIssuer =
+            NodePermits.IssuerOf(view)?.Profile.Id == view.Self.Profile.Id
             && (hasLease ? _session.HasLease : !_session.IsCutOff);
-        // Before it had a lease, the node could not know whether another was the keeper.
-        if (_machine is not null && (!isKeeper || hasLease != _hadLease))
+        // Before it had a lease, the node could not know whether another was the issuer.
+        if (_machine is not null && (!isIssuer || hasLease != _hadLease))
         {
             _machine = null;
             Publish([]);
         }
         _hadLease = hasLease;
-        if (!isKeeper || _machine is not null)
+        if (!isIssuer || _machine is not null)
             return;
         _machine = new RateLimitMachine(_clock.Environment.Random.NextInt64(1, long.MaxValue), this);
         _machine.OnMembers(NodePermits.MembersOf(view));
@@ -234,15 +234,15 @@ internal sealed class RateLimitActor : ReceiveActor, IWithTimers, IRateLimitHost
     }
 
     /// <remarks>After a failure, the next survey finds the calls.</remarks>
-    void IRateLimitHost.Summon(string limit, string tenant, int count)
+    void IRateLimitHost.WakeCalls(string limit, string tenant, int count)
     {
-        var none = new Summoned(0, HasMore: false);
-        Task<Summoned>? summons = _session.Store?.RateLimits.SummonAsync(limit, tenant, count);
+        var none = new WokenCalls(0, HasMore: false);
+        Task<WokenCalls>? waking = _session.Store?.RateLimits.WakeCallsAsync(limit, tenant, count);
         _rest.NoteAction();
-        Run(summons ?? Task.FromResult(none), none, (machine, summoned) =>
+        Run(waking ?? Task.FromResult(none), none, (machine, woken) =>
         {
-            machine.OnSummoned(limit, tenant, summoned);
-            if (summoned.Calls > 0)
+            machine.OnWoken(limit, tenant, woken);
+            if (woken.Calls > 0)
                 _inbox.NudgeNotices(tenant);
         });
     }

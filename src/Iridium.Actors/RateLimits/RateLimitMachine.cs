@@ -21,8 +21,8 @@ internal interface IRateLimitHost
     /// <summary>Leads to <see cref="RateLimitMachine.OnListed"/>.</summary>
     void ListPermits(long node);
 
-    /// <summary>Leads to <see cref="RateLimitMachine.OnSummoned"/>.</summary>
-    void Summon(string limit, string tenant, int count);
+    /// <summary>Leads to <see cref="RateLimitMachine.OnWoken"/>.</summary>
+    void WakeCalls(string limit, string tenant, int count);
 }
 
 /// <summary>
@@ -32,12 +32,12 @@ internal interface IRateLimitHost
 /// <remarks>
 /// <list type="bullet">
 /// <item>
-/// <b>Two keepers never both grant.</b> A term opens only when every node has listed its permits. A node does that only
-/// for the one keeper that it knows, and from then on accepts no permit of another term.
+/// <b>Two issuers never both grant.</b> A term opens only when every node has listed its permits. A node does that only
+/// for the one issuer that it knows, and from then on accepts no permit of another term.
 /// </item>
 /// <item>
 /// <b>A permit cannot leak.</b> Its return can be lost, and a late copy of a request can get one that nobody uses. So
-/// the keeper keeps asking for the lists, and ends what they lack. A node's permits also end with its lease.
+/// the issuer keeps asking for the lists, and ends what they lack. A node's permits also end with its lease.
 /// </item>
 /// </list>
 /// </remarks>
@@ -46,8 +46,8 @@ internal sealed class RateLimitMachine(long term, IRateLimitHost host)
     /// <summary>Trades how long a leaked permit stays taken against messages to every node.</summary>
     private const int ListMilliseconds = 1000;
 
-    private readonly Dictionary<string, RateLimitLine> _lines = [];
-    private readonly Dictionary<(long Node, long Ticket), RateLimitLine.Call> _calls = [];
+    private readonly Dictionary<string, RateLimitQueue> _queues = [];
+    private readonly Dictionary<(long Node, long Ticket), RateLimitQueue.Call> _calls = [];
     private readonly Dictionary<long, Member> _members = [];
     private readonly List<(long Node, HeldPermit Permit)> _inherited = [];
 
@@ -56,10 +56,10 @@ internal sealed class RateLimitMachine(long term, IRateLimitHost host)
     /// <summary>Whether it knows the permits of its predecessors, and so can grant more.</summary>
     public bool IsOpen { get; private set; }
 
-    /// <inheritdoc cref="RateLimitLine.NextTurn"/>
-    public TimeSpan? NextTurn => _lines.Values.Min(line => line.NextTurn);
+    /// <inheritdoc cref="RateLimitQueue.ContinueAt"/>
+    public TimeSpan? ContinueAt => _queues.Values.Min(queue => queue.ContinueAt);
 
-    public LimitStates States => new([.. _lines.Values.Select(line => line.State)]);
+    public LimitStates States => new([.. _queues.Values.Select(queue => queue.State)]);
 
     /// <param name="nodes">The nodes that can hold permits.</param>
     public void OnMembers(IReadOnlyCollection<long> nodes)
@@ -77,7 +77,7 @@ internal sealed class RateLimitMachine(long term, IRateLimitHost host)
             if (member.InQuestion is not null || !isDue)
                 continue;
             member.ListedAt = host.Milliseconds;
-            RateLimitLine.Call[] known = CallsOf(node);
+            RateLimitQueue.Call[] known = CallsOf(node);
             if (member.HasListed && known.Length == 0)
                 continue;
             member.InQuestion = known;
@@ -85,7 +85,7 @@ internal sealed class RateLimitMachine(long term, IRateLimitHost host)
         }
     }
 
-    /// <param name="list">Null if the node has not replied, or knows another keeper.</param>
+    /// <param name="list">Null if the node has not replied, or knows another issuer.</param>
     public void OnListed(long node, PermitList? list)
     {
         if (_members.GetValueOrDefault(node) is not { InQuestion: { } known } member)
@@ -95,7 +95,7 @@ internal sealed class RateLimitMachine(long term, IRateLimitHost host)
             return;
         // The list says nothing about a call that has asked since it was requested.
         HashSet<long> tickets = [.. list.Asked, .. list.Held.Select(permit => permit.Ticket)];
-        foreach (RateLimitLine.Call leaked in known.Where(call => !tickets.Contains(call.Id.Ticket)))
+        foreach (RateLimitQueue.Call leaked in known.Where(call => !tickets.Contains(call.Id.Ticket)))
             OnReturn(node, leaked.Id.Ticket);
         if (!member.HasListed)
             _inherited.AddRange(list.Held.Select(permit => (node, permit)));
@@ -108,13 +108,13 @@ internal sealed class RateLimitMachine(long term, IRateLimitHost host)
         {
             host.Respond(asker, new Busy("the rate limits are being taken over"));
         }
-        else if (!_calls.TryGetValue((ask.Node, ask.Ticket), out RateLimitLine.Call? call))
+        else if (!_calls.TryGetValue((ask.Node, ask.Ticket), out RateLimitQueue.Call? call))
         {
-            RateLimitLine line = LineOf(ask.Limit);
-            line.Declared = ask.Declared ?? line.Declared;
-            call = new RateLimitLine.Call(ask.Node, ask.Ticket, tenant, line, asker);
+            RateLimitQueue queue = QueueOf(ask.Limit);
+            queue.Declared = ask.Declared ?? queue.Declared;
+            call = new RateLimitQueue.Call(ask.Node, ask.Ticket, tenant, queue, asker);
             _calls.Add(call.Id, call);
-            line.Ask(call, ask);
+            queue.Ask(call, ask);
         }
         else if (call.IsRunning)
         {
@@ -124,19 +124,18 @@ internal sealed class RateLimitMachine(long term, IRateLimitHost host)
 
     public void OnReturn(long node, long ticket)
     {
-        if (_calls.TryGetValue((node, ticket), out RateLimitLine.Call? call))
+        if (_calls.TryGetValue((node, ticket), out RateLimitQueue.Call? call))
             End(call);
     }
 
-    public void OnWaiting(string limit, string tenant) => LineOf(limit).NoteWaiting(tenant);
+    public void OnWaiting(string limit, string tenant) => QueueOf(limit).NoteWaiting(tenant);
 
     public void OnPause(string limit, TimeSpan duration, string? tenant = null) =>
-        LineOf(limit).Pause(duration, tenant);
+        QueueOf(limit).Pause(duration, tenant);
 
-    public void OnResume(string limit, string? tenant) => _lines.GetValueOrDefault(limit)?.Resume(tenant);
+    public void OnResume(string limit, string? tenant) => _queues.GetValueOrDefault(limit)?.Resume(tenant);
 
-    public void OnSummoned(string limit, string tenant, Summoned summoned) =>
-        _lines[limit].OnSummoned(tenant, summoned);
+    public void OnWoken(string limit, string tenant, WokenCalls woken) => _queues[limit].OnWoken(tenant, woken);
 
     /// <summary>Does everything that can be done now. It is harmless to call it at any time.</summary>
     public void Continue()
@@ -146,42 +145,42 @@ internal sealed class RateLimitMachine(long term, IRateLimitHost host)
             IsOpen = true;
             // A predecessor may have granted a call a moment ago. A limit that is defined later has had no calls.
             foreach (string name in host.Rules.Names)
-                _lines.Add(name, new RateLimitLine(name, host.IsClockStill ? null : host.Now, host, Decide));
+                _queues.Add(name, new RateLimitQueue(name, host.IsClockStill ? null : host.Now, host, Decide));
         }
         if (!IsOpen)
             return;
         foreach ((long node, HeldPermit permit) in _inherited.Where(one => _members.ContainsKey(one.Node)))
         {
-            var call = new RateLimitLine.Call(node, permit.Ticket, permit.Tenant, LineOf(permit.Limit), asker: null);
+            var call = new RateLimitQueue.Call(node, permit.Ticket, permit.Tenant, QueueOf(permit.Limit), asker: null);
             if (_calls.TryAdd(call.Id, call))
-                call.Line.Adopt(call);
+                call.Queue.Adopt(call);
         }
         _inherited.Clear();
-        foreach (RateLimitLine line in _lines.Values)
-            line.Continue();
+        foreach (RateLimitQueue queue in _queues.Values)
+            queue.Continue();
     }
 
-    private RateLimitLine.Call[] CallsOf(long node) => [.. _calls.Values.Where(call => call.Id.Node == node)];
+    private RateLimitQueue.Call[] CallsOf(long node) => [.. _calls.Values.Where(call => call.Id.Node == node)];
 
-    private void End(RateLimitLine.Call call)
+    private void End(RateLimitQueue.Call call)
     {
         _calls.Remove(call.Id);
-        call.Line.End(call);
+        call.Queue.End(call);
     }
 
-    private void Decide(RateLimitLine.Call call, bool isGranted)
+    private void Decide(RateLimitQueue.Call call, bool isGranted)
     {
         if (!isGranted)
             _calls.Remove(call.Id);
         host.Respond(call.Asker!, new PermitDecided(isGranted, term));
     }
 
-    private RateLimitLine LineOf(string name)
+    private RateLimitQueue QueueOf(string name)
     {
-        Invariant.Require(IsOpen, "A limit has no line before the term has opened.");
-        if (!_lines.TryGetValue(name, out RateLimitLine? line))
-            _lines.Add(name, line = new RateLimitLine(name, spentAt: null, host, Decide));
-        return line;
+        Invariant.Require(IsOpen, "A limit has no queue before the term has opened.");
+        if (!_queues.TryGetValue(name, out RateLimitQueue? queue))
+            _queues.Add(name, queue = new RateLimitQueue(name, spentAt: null, host, Decide));
+        return queue;
     }
 
     private sealed class Member
@@ -191,6 +190,6 @@ internal sealed class RateLimitMachine(long term, IRateLimitHost host)
         public long ListedAt { get; set; }
 
         /// <summary>Its calls when the list that is in flight was requested; null if none is in flight.</summary>
-        public RateLimitLine.Call[]? InQuestion { get; set; }
+        public RateLimitQueue.Call[]? InQuestion { get; set; }
     }
 }

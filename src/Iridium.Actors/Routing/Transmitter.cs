@@ -15,9 +15,9 @@ internal sealed class Transmitter(long node, int actors, NodeEnvironment environ
     /// <summary>Keeps one silent program from holding up the others that are woken in the same page.</summary>
     private static readonly TimeSpan WakeTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly Lane[] _lanes = new Lane[actors];
+    private readonly Partition[] _partitions = new Partition[actors];
 
-    private sealed class Lane(IActorRef actor)
+    private sealed class Partition(IActorRef actor)
     {
         public IActorRef Actor => actor;
 
@@ -26,7 +26,7 @@ internal sealed class Transmitter(long node, int actors, NodeEnvironment environ
 
     public LatestDeletion LatestDeletion { get; init; } = new(() => null);
 
-    public IEnumerable<IActorRef> Actors => _lanes.Select(lane => lane.Actor);
+    public IEnumerable<IActorRef> Actors => _partitions.Select(partition => partition.Actor);
 
     /// <summary>Starts the actors as children of the guardian. Nothing may be submitted before.</summary>
     public void Start(IActorRefFactory guardian, Routes routes, ClusterMembership membership)
@@ -34,39 +34,39 @@ internal sealed class Transmitter(long node, int actors, NodeEnvironment environ
         NodeEnvironment outside = environment;
         LatestDeletion deletion = LatestDeletion;
         Props props = Props.Create(() => new TransmitterActor(routes, membership, deletion, outside));
-        for (int index = 0; index < _lanes.Length; index++)
-            _lanes[index] = new Lane(guardian.ActorOf(props, $"transmitter-{index}"));
+        for (int index = 0; index < _partitions.Length; index++)
+            _partitions[index] = new Partition(guardian.ActorOf(props, $"transmitter-{index}"));
     }
 
     public PendingRequest Submit(PendingRequest request)
     {
         request.LatestDeletion ??= LatestDeletion.Value;
-        Lane lane = LaneOf(request);
+        Partition partition = PartitionOf(request);
         // Requests must reach the mailbox in the order of their numbers.
-        lock (lane)
+        lock (partition)
         {
             if (request.Owner is null)
             {
-                lane.Number++;
+                partition.Number++;
                 request.Sender = node;
-                request.Number = lane.Number;
+                request.Number = partition.Number;
             }
-            lane.Actor.Tell(request, ActorRefs.NoSender);
+            partition.Actor.Tell(request, ActorRefs.NoSender);
         }
         return request;
     }
 
     /// <summary>Stops waiting for a call's result. The call is still delivered, and its result retained.</summary>
     public void Detach(PendingRequest request) =>
-        LaneOf(request).Actor.Tell(new TransmitterActor.Detach(request), ActorRefs.NoSender);
+        PartitionOf(request).Actor.Tell(new TransmitterActor.Detach(request), ActorRefs.NoSender);
 
     /// <summary>Stops repeating a request.</summary>
     public void Withdraw(PendingRequest request) =>
-        LaneOf(request).Actor.Tell(new TransmitterActor.Withdraw(request), ActorRefs.NoSender);
+        PartitionOf(request).Actor.Tell(new TransmitterActor.Withdraw(request), ActorRefs.NoSender);
 
     /// <summary>Asks for the result of a call whose watch has become due.</summary>
     public void AskAgain(PendingRequest request) =>
-        LaneOf(request).Actor.Tell(new TransmitterActor.AskAgain(request), ActorRefs.NoSender);
+        PartitionOf(request).Actor.Tell(new TransmitterActor.AskAgain(request), ActorRefs.NoSender);
 
     /// <summary>Submits a request and waits for its final response. It is withdrawn if the wait ends first.</summary>
     /// <exception cref="IridiumTimeoutException">There was no final response in time.</exception>
@@ -151,5 +151,6 @@ internal sealed class Transmitter(long node, int actors, NodeEnvironment environ
         }
     }
 
-    private Lane LaneOf(PendingRequest request) => _lanes[(uint)request.Program.Name.GetHashCode() % _lanes.Length];
+    private Partition PartitionOf(PendingRequest request) =>
+        _partitions[(uint)request.Program.Name.GetHashCode() % _partitions.Length];
 }

@@ -16,8 +16,8 @@ internal sealed class RuntimeServer : IDisposable
 {
     private readonly BlockingCollection<Action> _compilations = [];
     private readonly CancellationTokenSource _disposed = new();
-    private readonly WorkLane<RequestServer.Work> _requests;
-    private readonly WorkLane<RequestServer.Work> _computations;
+    private readonly WorkQueue<RequestServer.Work> _requests;
+    private readonly WorkQueue<RequestServer.Work> _computations;
     private readonly RequestServer _server;
     private readonly JitDemand _demand;
 
@@ -29,8 +29,8 @@ internal sealed class RuntimeServer : IDisposable
         IEngine engine = usesJit ? new JitEngine(_compilations.Add) : Interpreter.Instance;
         _demand = new JitDemand(engine, TimeProvider.System);
         _server = new RequestServer(new ImageCache(), _demand);
-        _requests = new WorkLane<RequestServer.Work>(AnswerTo, answer, _disposed.Token);
-        _computations = new WorkLane<RequestServer.Work>(AnswerTo, answer, _disposed.Token);
+        _requests = new WorkQueue<RequestServer.Work>(AnswerTo, answer, _disposed.Token);
+        _computations = new WorkQueue<RequestServer.Work>(AnswerTo, answer, _disposed.Token);
         _requests.Start("iridium-vm", threads + 1);
         _computations.Start("iridium-compute", threads, lowerPriority);
         if (usesJit)
@@ -42,10 +42,10 @@ internal sealed class RuntimeServer : IDisposable
     {
         if (_server.Accept(message) is not { } work)
             return;
-        WorkLane<RequestServer.Work> lane = message.Request is Step { IsContinuation: true }
+        WorkQueue<RequestServer.Work> queue = message.Request is Step { IsContinuation: true }
             ? _computations
             : _requests;
-        lane.Add(message.Tenant, work);
+        queue.Add(message.Tenant, work);
     }
 
     public void Dispose()

@@ -236,7 +236,7 @@ public sealed class RateLimitMachineTests : IRateLimitHost
     }
 
     [Fact]
-    public void A_keeper_that_does_not_know_a_limit_takes_it_from_the_node_that_asks()
+    public void An_issuer_that_does_not_know_a_limit_takes_it_from_the_node_that_asks()
     {
         Run(10);
 
@@ -273,13 +273,13 @@ public sealed class RateLimitMachineTests : IRateLimitHost
             _machine.OnListed(node, node == SilentNode ? null : list);
         });
 
-    void IRateLimitHost.Summon(string limit, string tenant, int count) => After(1, () =>
+    void IRateLimitHost.WakeCalls(string limit, string tenant, int count) => After(1, () =>
         {
             int calls = Math.Min(count, _stored[tenant]);
             _stored[tenant] -= calls;
-            _machine.OnSummoned(limit, tenant, new Summoned(calls, _stored[tenant] > 0));
+            _machine.OnWoken(limit, tenant, new WokenCalls(calls, _stored[tenant] > 0));
             for (int call = 0; call < calls; call++)
-                After(WakeTime(tenant), () => Send(new AskPermit(Limit, 1, ++_tickets) { IsSummoned = true }, tenant));
+                After(WakeTime(tenant), () => Send(new AskPermit(Limit, 1, ++_tickets) { IsWoken = true }, tenant));
         });
 
     private void Start(RateLimit limit, params (string Tenant, RateLimit Own)[] tenants)
@@ -335,7 +335,7 @@ public sealed class RateLimitMachineTests : IRateLimitHost
             bool isTick = Time % 250 == 1;
             if (isTick)
                 _machine.OnMembers(_members);
-            if (isTick || due.Count > 0 || _machine.NextTurn <= TimeSpan.FromMilliseconds(Time))
+            if (isTick || due.Count > 0 || _machine.ContinueAt <= TimeSpan.FromMilliseconds(Time))
                 _machine.Continue();
         }
     }

@@ -126,7 +126,8 @@ public sealed class RateLimitTests : IAsyncLifetime
         // The first call's read starts at once, and the others share the next.
         Assert.Equal(2, faults.Operations.Count(IsCheck));
 
-        static bool IsCheck(FaultyStore.Operation read) => read.Name.Contains("Summon", StringComparison.Ordinal);
+        static bool IsCheck(FaultyStore.Operation read) =>
+            read.Name.Contains("FindQueuePlace", StringComparison.Ordinal);
     }
 
     [Theory, InlineData("blocking"), InlineData("awaited")]

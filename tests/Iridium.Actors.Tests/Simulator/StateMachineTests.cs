@@ -42,7 +42,7 @@ public sealed class StateMachineTests
     [InlineData(typeof(InboxMachine))]
     [InlineData(typeof(InboxScanner))]
     [InlineData(typeof(RateLimitMachine))]
-    [InlineData(typeof(RateLimitLine))]
+    [InlineData(typeof(RateLimitQueue))]
     public void A_state_machine_and_its_host_interface_have_no_actors_clocks_tasks_or_locks(Type machine)
     {
         Type host = machine

@@ -141,7 +141,7 @@ public sealed class StandbySpec : MultiNodeSpec
         await TestNode.Until(async () => await AskAsync(first) is not null);
 
         static Task<long?> AskAsync(TestNode node) =>
-            node.Services.Permits.AskAsync("crm", "default", isSummoned: false, isTransient: true, default);
+            node.Services.Permits.AskAsync("crm", "default", isWoken: false, isTransient: true, default);
     }
 
     [Fact]

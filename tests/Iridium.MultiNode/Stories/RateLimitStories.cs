@@ -26,7 +26,7 @@ public sealed class RateLimitStories(ITestOutputHelper output) : StoreStories(ou
     private protected override string PassivateAfter => "200ms";
 
     [Fact]
-    public async Task A_server_sees_no_more_than_its_limit_through_a_kill_and_a_pause_of_the_keeper()
+    public async Task A_server_sees_no_more_than_its_limit_through_a_kill_and_a_pause_of_the_issuer()
     {
         using var server = new Downstream(FreePort());
         List<StoreNode> nodes = [.. await FormOnPostgres(3)];
@@ -51,10 +51,10 @@ public sealed class RateLimitStories(ITestOutputHelper output) : StoreStories(ou
         }
 
         await UntilServed(70);
-        await (await TakeKeeper()).Process.Kill();
+        await (await TakeIssuer()).Process.Kill();
         await UntilServed(server.Served + 70);
         (int InASecond, int AtOnce) throughKill = server.Peaks;
-        StoreNode paused = await TakeKeeper();
+        StoreNode paused = await TakeIssuer();
         await paused.Process.Send("STOP");
         await UntilServed(server.Served + 40);
         await paused.Process.Send("CONT");
@@ -75,12 +75,12 @@ public sealed class RateLimitStories(ITestOutputHelper output) : StoreStories(ou
         Task UntilServed(int count) =>
             Wait.Until($"{count} calls are served", () => Task.FromResult(server.Served), served => served >= count);
 
-        async Task<StoreNode> TakeKeeper()
+        async Task<StoreNode> TakeIssuer()
         {
             string? alias = (await nodes[0].Api.Get("rate-limits/crm")).GetProperty("node").GetString();
-            StoreNode keeper = nodes.Single(node => node.Name == alias);
-            nodes.Remove(keeper);
-            return keeper;
+            StoreNode issuer = nodes.Single(node => node.Name == alias);
+            nodes.Remove(issuer);
+            return issuer;
         }
     }
 

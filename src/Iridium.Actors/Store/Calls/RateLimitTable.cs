@@ -10,18 +10,18 @@ internal sealed record StoredRateLimit(string Name, string? Tenant, RateLimit Li
 internal sealed record WaitingCall(string Limit, string Tenant, long Instance, long Number);
 
 /// <summary>The row of a waiting call.</summary>
-internal sealed record QueuePlace(string Limit, bool IsSummoned);
+internal sealed record QueuePlace(string Limit, bool IsWoken);
 
 internal sealed record WaitingCount(string Limit, string Tenant, long Calls);
 
 /// <param name="Calls">How many calls will now ask for their permits.</param>
 /// <param name="HasMore">Whether more of the tenant's calls wait for the limit.</param>
-internal sealed record Summoned(int Calls, bool HasMore);
+internal sealed record WokenCalls(int Calls, bool HasMore);
 
 /// <summary>The rate limits that operators have set, and the host calls that wait for a limit.</summary>
 /// <remarks>
-/// A waiting call's row in the inbox is its place in its tenant's queue. When its turn is near, it is <i>summoned</i>:
-/// the row becomes due. It stays after its delivery, so that a call which misses its turn keeps its place. The commit
+/// A waiting call's row in the inbox is its place in its tenant's queue. When it can start soon, it is woken:
+/// the row becomes due. It stays after its delivery, so that a call which asks too late keeps its place. The commit
 /// in which the program stops waiting deletes it.
 /// </remarks>
 internal sealed class RateLimitTable(SqlDatabase database)
@@ -39,7 +39,7 @@ internal sealed class RateLimitTable(SqlDatabase database)
     private readonly Batcher<(long Instance, long Number), SqlQuery<QueuePlace>> _lookups = new(
         database,
         lanes: 1,
-        calls => database.ReadEachAsync(nameof(FindSummons), calls, FindSummons)
+        calls => database.ReadEachAsync(nameof(FindQueuePlace), calls, FindQueuePlace)
     );
 
     public static void Settle(SqlTransaction transaction, ProgramId program, long[] numbers) =>
@@ -86,19 +86,19 @@ internal sealed class RateLimitTable(SqlDatabase database)
             return deletion.Changes > 0;
         });
 
-    /// <summary>Adds a call to its queue. One that has a row keeps its place, and is no longer summoned.</summary>
-    /// <returns>Whether it is the first of its queue in its transaction, and so must tell the keeper.</returns>
+    /// <summary>Adds a call to its queue. One that has a row keeps its place, and is no longer woken.</summary>
+    /// <returns>Whether it is the first of its queue in its transaction, and so must tell the issuer.</returns>
     public Task<bool> AddAsync(WaitingCall call) => _additions.RunAsync(call.Tenant, call);
 
     /// <returns>Null if the call has no row.</returns>
     public async Task<QueuePlace?> FindAsync(string tenant, long instance, long number) =>
         (await _lookups.RunAsync(tenant, (instance, number)).ConfigureAwait(false)).Rows.FirstOrDefault();
 
-    public Task<bool> HasSummonedCallAsync(long instance) =>
+    public Task<bool> HasWokenCallAsync(long instance) =>
         database.FindAsync<bool>($"SELECT TRUE {PermitsOf([instance])} AND n.state <> 'waiting' LIMIT 1");
 
-    /// <summary>Summons the calls that have waited longest. Those of a suspended tenant keep their places.</summary>
-    public Task<Summoned> SummonAsync(string limit, string tenant, int count) =>
+    /// <summary>Wakes the calls that have waited longest. Those of a suspended tenant keep their places.</summary>
+    public Task<WokenCalls> WakeCallsAsync(string limit, string tenant, int count) =>
         database.WriteAsync(Operation, async transaction =>
         {
             SqlText isOwn = $"p.tenant = n.tenant AND p.name = n.target";
@@ -114,13 +114,13 @@ internal sealed class RateLimitTable(SqlDatabase database)
             );
             foreach ((long id, string key, _) in first.Take(count))
                 transaction.Add($"UPDATE iridium_inbox SET {InboxTable.MakeDue} WHERE tenant = {id} AND key = {key}");
-            return new Summoned(first.Take(count).Count(call => call.CanRun), first.Count > count);
+            return new WokenCalls(first.Take(count).Count(call => call.CanRun), first.Count > count);
         });
 
     public Task RemoveAsync(WaitingCall call) =>
         database.ExecuteAsync(Operation, $"DELETE {RowOf(call.Instance, call.Number)}");
 
-    /// <summary>Counts the calls that wait, and have not been summoned.</summary>
+    /// <summary>Counts the calls that wait, and have not been woken.</summary>
     public Task<IReadOnlyList<WaitingCount>> CountWaitingAsync() =>
         database.QueryAsync<WaitingCount>(
             $"""
@@ -155,7 +155,7 @@ internal sealed class RateLimitTable(SqlDatabase database)
             return ValueTask.FromResult(Array.ConvertAll(calls, call => queues.Add((call.Limit, call.Tenant))));
         });
 
-    private static SqlQuery<QueuePlace> FindSummons(SqlTransaction transaction, (long Instance, long Number) call) =>
+    private static SqlQuery<QueuePlace> FindQueuePlace(SqlTransaction transaction, (long Instance, long Number) call) =>
         transaction.Add($"SELECT awaits, state {RowOf(call.Instance, call.Number)}", row => new QueuePlace(
             row.Text("awaits"),
             row.Named<InboxState>("state") != InboxState.Waiting

@@ -17,42 +17,42 @@ internal sealed class CommitQueue(int lanes, int lanesOfTenant = 2)
     /// <summary>A larger commit has a transaction of its own, so that it fails alone.</summary>
     public const long MaxBatchBytes = 4 << 20;
 
-    private readonly Dictionary<(string Tenant, CommitMode Mode), Line> _lines = [];
-    private readonly LinkedList<Line> _turns = [];
+    private readonly Dictionary<(string Tenant, CommitMode Mode), TenantQueue> _queues = [];
+    private readonly LinkedList<TenantQueue> _rotation = [];
     private readonly List<Batch> _inFlight = [];
 
     /// <summary>The tenants whose latest creation has exceeded their limit, so that the next is likely to.</summary>
     private readonly HashSet<string> _fullTenants = [];
 
     /// <summary>Whether no commit is queued or in flight.</summary>
-    public bool IsEmpty => _turns.Count == 0 && _inFlight.Count == 0;
+    public bool IsEmpty => _rotation.Count == 0 && _inFlight.Count == 0;
 
     public void Add(PendingCommit commit)
     {
         bool isLikelyRejected = commit.Commit.Kind == CommitKind.Create && _fullTenants.Contains(commit.Tenant);
-        LineOf(commit.Tenant, isLikelyRejected ? CommitMode.Checked : CommitMode.Optimistic).Commits.Add(commit);
+        QueueOf(commit.Tenant, isLikelyRejected ? CommitMode.Checked : CommitMode.Optimistic).Commits.Add(commit);
     }
 
     /// <summary>Returns a batch to start now; null if there is none. The caller must report how it has ended.</summary>
     public Batch? Take()
     {
         Batch? batch = null;
-        List<Line> served = [];
-        foreach (Line line in _turns)
+        List<TenantQueue> served = [];
+        foreach (TenantQueue queue in _rotation)
         {
             // Only optimistic commits of different tenants share a batch, because the others take longer.
-            if ((batch is not null && line.Mode != CommitMode.Optimistic) || !HasLane(line))
+            if ((batch is not null && queue.Mode != CommitMode.Optimistic) || !HasLane(queue))
                 continue;
-            batch ??= new Batch(line.Mode);
-            int taken = batch.Fill(line.Tenant, line.Commits);
-            line.Commits.RemoveRange(0, taken);
+            batch ??= new Batch(queue.Mode);
+            int taken = batch.Fill(queue.Tenant, queue.Commits);
+            queue.Commits.RemoveRange(0, taken);
             if (taken > 0)
-                served.Add(line);
-            if (line.Commits.Count > 0 || batch.Mode != CommitMode.Optimistic)
+                served.Add(queue);
+            if (queue.Commits.Count > 0 || batch.Mode != CommitMode.Optimistic)
                 break;
         }
-        foreach (Line line in served)
-            EndTurn(line);
+        foreach (TenantQueue queue in served)
+            MoveToBack(queue);
         if (batch is not null)
             _inFlight.Add(batch);
         return batch;
@@ -78,27 +78,27 @@ internal sealed class CommitQueue(int lanes, int lanesOfTenant = 2)
     {
         _inFlight.Remove(batch);
         foreach (var same in unfinished.GroupBy(commit => (commit.Tenant, Mode: modeOf(commit))))
-            LineOf(same.Key.Tenant, same.Key.Mode).Commits.InsertRange(0, same);
+            QueueOf(same.Key.Tenant, same.Key.Mode).Commits.InsertRange(0, same);
     }
 
     /// <summary>Removes the queued commits that match a condition, and returns them.</summary>
     public List<PendingCommit> Remove(Predicate<PendingCommit> condition)
     {
         List<PendingCommit> removed = [];
-        foreach (Line line in _turns.ToArray())
+        foreach (TenantQueue queue in _rotation.ToArray())
         {
-            ILookup<bool, PendingCommit> parts = line.Commits.ToLookup(commit => condition(commit));
+            ILookup<bool, PendingCommit> parts = queue.Commits.ToLookup(commit => condition(commit));
             removed.AddRange(parts[true]);
-            line.Commits.Clear();
-            line.Commits.AddRange(parts[false]);
-            EndTurn(line);
+            queue.Commits.Clear();
+            queue.Commits.AddRange(parts[false]);
+            MoveToBack(queue);
         }
         return removed;
     }
 
-    private bool HasLane(Line line)
+    private bool HasLane(TenantQueue queue)
     {
-        bool waits = line.Mode == CommitMode.Waiting;
+        bool waits = queue.Mode == CommitMode.Waiting;
         int used = 0;
         int usedByTenant = 0;
         foreach (Batch batch in _inFlight)
@@ -106,30 +106,30 @@ internal sealed class CommitQueue(int lanes, int lanesOfTenant = 2)
             if (waits != (batch.Mode == CommitMode.Waiting))
                 continue;
             used++;
-            usedByTenant += batch.Has(line.Tenant) ? 1 : 0;
+            usedByTenant += batch.Has(queue.Tenant) ? 1 : 0;
         }
         return waits
             ? used < Math.Max(1, lanes / 2) && usedByTenant == 0
             : used < lanes && usedByTenant < lanesOfTenant;
     }
 
-    private Line LineOf(string tenant, CommitMode mode)
+    private TenantQueue QueueOf(string tenant, CommitMode mode)
     {
-        if (_lines.TryGetValue((tenant, mode), out Line? line))
-            return line;
-        line = new Line(tenant, mode);
-        _lines.Add((tenant, mode), line);
-        _turns.AddLast(line.Turn);
-        return line;
+        if (_queues.TryGetValue((tenant, mode), out TenantQueue? queue))
+            return queue;
+        queue = new TenantQueue(tenant, mode);
+        _queues.Add((tenant, mode), queue);
+        _rotation.AddLast(queue.Place);
+        return queue;
     }
 
-    private void EndTurn(Line line)
+    private void MoveToBack(TenantQueue queue)
     {
-        _turns.Remove(line.Turn);
-        if (line.Commits.Count > 0)
-            _turns.AddLast(line.Turn);
+        _rotation.Remove(queue.Place);
+        if (queue.Commits.Count > 0)
+            _rotation.AddLast(queue.Place);
         else
-            _lines.Remove((line.Tenant, line.Mode));
+            _queues.Remove((queue.Tenant, queue.Mode));
     }
 
     /// <summary>The commits of one transaction.</summary>
@@ -167,8 +167,8 @@ internal sealed class CommitQueue(int lanes, int lanesOfTenant = 2)
         }
     }
 
-    /// <summary>The queued commits of one tenant and mode. A line exists only while it has any.</summary>
-    private sealed class Line(string tenant, CommitMode mode)
+    /// <summary>The queued commits of one tenant and mode. A queue exists only while it has any.</summary>
+    private sealed class TenantQueue(string tenant, CommitMode mode)
     {
         public string Tenant => tenant;
 
@@ -176,7 +176,7 @@ internal sealed class CommitQueue(int lanes, int lanesOfTenant = 2)
 
         public List<PendingCommit> Commits { get; } = [];
 
-        public LinkedListNode<Line> Turn => field ??= new LinkedListNode<Line>(this);
+        public LinkedListNode<TenantQueue> Place => field ??= new LinkedListNode<TenantQueue>(this);
     }
 }
 

@@ -17,7 +17,7 @@ internal enum InboxKind
     /// <summary>The news that a pending call has been decided.</summary>
     Decision,
 
-    /// <summary>The news that it is a host call's turn at a rate limit.</summary>
+    /// <summary>The news that a host call which waits for a rate limit can start soon.</summary>
     Permit,
 
     /// <summary>The news that failures were dismissed or retried.</summary>

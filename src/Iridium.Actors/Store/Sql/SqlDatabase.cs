@@ -32,7 +32,7 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     /// <summary>The source of the ids and epochs that this process writes.</summary>
     public NodeEnvironment Environment { get; init; } = NodeEnvironment.Default;
 
-    /// <summary>The number of batches of commits that can usefully be in flight at once.</summary>
+    /// <summary>How many batches of commits can usefully be in flight at once. Each occupies one <i>lane</i>.</summary>
     public virtual int Lanes => 1;
 
     /// <summary>How many of the <see cref="Lanes"/> one tenant may occupy; see <see cref="CommitQueue"/>.</summary>

@@ -18,7 +18,7 @@ internal sealed class RateLimitsBenchmark : IBenchmark
 
     private const int CallsOfProgram = 500;
 
-    /// <summary>It includes one of the keeper's counts of the waiting calls.</summary>
+    /// <summary>It includes one of the issuer's counts of the waiting calls.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
 
     private static readonly RateLimit Closed = new() { PerSecond = 0.00001 };

@@ -58,7 +58,7 @@ internal sealed class Crm
         Compare([.. counted.Where(one => one.Tenant == call.Tenant)], TenantPerSecond, TenantConcurrency, call.Tenant);
         try
         {
-            // Some calls outlast a change of the keeper.
+            // Some calls outlast a change of the issuer.
             TimeSpan duration = _world.Random.Chance(0.05)
                 ? _world.Random.Between(3, 10)
                 : _world.Random.Between(0.001, 1.5);
@@ -93,7 +93,7 @@ internal sealed class Crm
         const string Leases = "SELECT COUNT(*) FROM iridium_node WHERE id = $1 AND is_revoked = FALSE";
         if (_world.Store.Read(Leases, node) == 0)
             _leaselessAt[node] = Now;
-        // The keeper can read of a revocation after the node has a new lease.
+        // The issuer can read of a revocation after the node has a new lease.
         return !_leaselessAt.TryGetValue(node, out TimeSpan at) || at < call.At - Settings.Lease;
     }
 

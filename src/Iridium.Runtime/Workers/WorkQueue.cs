@@ -8,7 +8,7 @@ namespace Iridium.Runtime.Workers;
 /// <param name="handle">Does the work of an item. It must not throw.</param>
 /// <param name="answer">Receives each answer, and whether further work is waiting. It must not throw.</param>
 /// <param name="stopped">Ends the threads.</param>
-internal sealed class WorkLane<T>(Func<T, Answer> handle, Action<Answer, bool> answer, CancellationToken stopped)
+internal sealed class WorkQueue<T>(Func<T, Answer> handle, Action<Answer, bool> answer, CancellationToken stopped)
     where T : class
 {
     private readonly FairQueue<T> _queue = new();
@@ -62,7 +62,7 @@ internal sealed class WorkLane<T>(Func<T, Answer> handle, Action<Answer, bool> a
         }
         catch (OperationCanceledException) when (stopped.IsCancellationRequested)
         {
-            // The lane has been stopped.
+            // The threads have been stopped.
         }
     }
 
