@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Iridium.Node.Options;
 using Iridium.Node.Programs;
 using Iridium.Node.Tests.Documentation.Snippets;
@@ -68,6 +69,31 @@ public sealed class DocumentationTests
         string[] lines = File.ReadAllLines(new Page("README.md").Path);
         Assert.InRange(lines.Length, 1, 149);
         Assert.DoesNotContain(lines, line => line.Length > 120);
+    }
+
+    /// <summary>Each test in the table is a link to its file, with the method's name as its text.</summary>
+    [Fact]
+    public void Each_promise_of_the_readme_names_tests_that_exist()
+    {
+        string[] rows =
+        [
+            .. File.ReadLines(new Page("docs/CONTRIBUTING.md").Path)
+                .SkipWhile(line => line != "| The README promises | Shown by |")
+                .TakeWhile(line => line.StartsWith('|'))
+                .Skip(2),
+        ];
+
+        Assert.NotEmpty(rows);
+        Assert.All(rows, row =>
+        {
+            MatchCollection tests = Regex.Matches(row, @"\[`(?<method>\w+)`\]\((?<file>[^)]+\.cs)\)");
+            Assert.NotEmpty(tests);
+            foreach (Match test in tests)
+            {
+                string source = File.ReadAllText(Path.Combine(Page.Root, "docs", test.Groups["file"].Value));
+                Assert.Matches($@"public (async )?(void|Task) {test.Groups["method"].Value}\(", source);
+            }
+        });
     }
 
     [Fact]
