@@ -145,8 +145,35 @@ items:
   items:
   - name: Architecture
     href: ../project/architecture.md
+  - name: Inside a node
+    href: ../project/node.md
+  - name: Packages and rules
+    href: ../project/packages.md
   - name: Data model
     href: ../project/data-model.md
+  - name: Design decisions
+    href: ../project/decisions/README.md
+    items:
+    - name: The language and the VM
+      href: ../project/decisions/language.md
+    - name: Workers and fairness
+      href: ../project/decisions/workers.md
+    - name: The cluster
+      href: ../project/decisions/cluster.md
+    - name: The store
+      href: ../project/decisions/store.md
+    - name: Calls, links and live queries
+      href: ../project/decisions/calls.md
+    - name: Host calls
+      href: ../project/decisions/host-calls.md
+    - name: Events and runs
+      href: ../project/decisions/events.md
+    - name: Retries and batches
+      href: ../project/decisions/retries.md
+    - name: Deletions
+      href: ../project/decisions/deletions.md
+    - name: Tools and tests
+      href: ../project/decisions/tools.md
   - name: Performance
     href: ../project/performance.md
   - name: Metering
