@@ -291,6 +291,19 @@ internal sealed class Tenant
         return true;
     }
 
+    /// <summary>Returns the owner of a worker that serves no tenant.</summary>
+    /// <remarks>
+    /// What that worker compiles reaches all tenants. So it joins no group, even if that is the default isolation.
+    /// </remarks>
+    public static Tenant CreateNeutral(IridiumOptions options, NodeEnvironment environment)
+    {
+        var neutral = new Tenant(JobRecord.AllTenants, options, environment);
+        if (neutral.SharesWorker)
+            neutral.Isolation = TenantIsolation.Dedicated;
+        neutral.ChooseWorkers();
+        return neutral;
+    }
+
     public DeploymentState StateOf(string deployment) => _states.GetValueOrDefault(deployment);
 
     /// <param name="states">Those of its deployments that are not active.</param>

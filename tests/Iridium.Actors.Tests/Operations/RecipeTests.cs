@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Iridium.Palladium;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Iridium.Actors.Tests.Operations;
 
@@ -36,6 +37,24 @@ public sealed class RecipeTests : IAsyncLifetime
         foreach (TestNode node in _nodes)
             await node.DisposeAsync();
         _store.Dispose();
+    }
+
+    [Theory]
+    [InlineData("shared:all", false, "*")]
+    [InlineData("dedicated", true, "a")]
+    public async Task No_tenant_reaches_the_worker_that_compiles_for_all(string isolation, bool supplies, string owner)
+    {
+        TestNode node = await StartAsync(1, First, extend: iridium =>
+        {
+            iridium.Services.PostConfigure<IridiumOptions>(options => options.Isolation.Default = isolation);
+            if (supplies)
+                iridium.AddTenantHostFunctions<OwnFunctions>();
+        });
+
+        Assert.Single(await node.Client.ForTenant("a").ListRecipesAsync());
+
+        await TestNode.Until(() => node.Cluster.Status.Workers.Any(worker => worker.Owner == owner));
+        Assert.Equal(!supplies, node.Cluster.Status.Workers.Any(worker => worker.Owner == "*"));
     }
 
     [Fact]
@@ -461,5 +480,14 @@ public sealed class RecipeTests : IAsyncLifetime
         });
         _nodes.Add(node);
         return node;
+    }
+
+    private sealed class OwnFunctions : ITenantHostFunctions
+    {
+        public Task AddAsync(string tenant, HostFunctions host, CancellationToken cancellationToken)
+        {
+            host.Add("own.tenant", () => tenant);
+            return Task.CompletedTask;
+        }
     }
 }

@@ -18,7 +18,7 @@ internal sealed record CompiledRecipe(Recipe Description, ImageSummary Summary);
 /// <summary>The recipes of this node's application. It is thread-safe.</summary>
 /// <remarks>
 /// All tenants see the same descriptions. So these come from a worker that belongs to no tenant, which none can keep
-/// busy or make lie.
+/// busy or make lie. Functions that are supplied for one tenant can come from that tenant, so its own worker gets them.
 /// </remarks>
 internal sealed class RecipeCatalog(IReadOnlyList<RegisteredRecipe> recipes)
 {
@@ -72,12 +72,13 @@ internal sealed class RecipeCatalog(IReadOnlyList<RegisteredRecipe> recipes)
         if (recipes.Count == 0)
             return [];
         HostFunctions host = await node.Hosts.GetAsync(node.Tenants[tenant]).ConfigureAwait(false);
+        TenantTools tools = host == node.Host ? ToolsOf(node) : await node.ToolsOfAsync(tenant).ConfigureAwait(false);
         Task<CompiledRecipe[]>? compiling;
         lock (_lock)
         {
             if (!_compiled.TryGetValue(host, out compiling) || compiling.IsFaulted || compiling.IsCanceled)
             {
-                compiling = CompileAllAsync(node, ToolsOf(node), host);
+                compiling = CompileAllAsync(node, tools, host);
                 _compiled.AddOrUpdate(host, compiling);
             }
         }
@@ -88,7 +89,7 @@ internal sealed class RecipeCatalog(IReadOnlyList<RegisteredRecipe> recipes)
     public TenantTools ToolsOf(NodeServices node)
     {
         lock (_lock)
-            return _tools ??= new(node.Workers, new Tenant(JobRecord.AllTenants, node.Options, node.Environment));
+            return _tools ??= new(node.Workers, Tenant.CreateNeutral(node.Options, node.Environment));
     }
 
     private async Task<CompiledRecipe[]> CompileAllAsync(NodeServices node, TenantTools tools, HostFunctions host)
