@@ -61,7 +61,11 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         return await store.Runs.CountUnfinishedAsync(tenant, name).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    public async Task<IReadOnlyList<Deployment>> ListVersionsAsync(CancellationToken cancellationToken = default)
+    public Task<IReadOnlyList<Deployment>> ListVersionsAsync(CancellationToken cancellationToken = default) =>
+        ListLatestVersionsAsync(int.MaxValue, cancellationToken);
+
+    /// <summary>Returns them oldest first. Each instance can keep a version, so there can be thousands.</summary>
+    public async Task<IReadOnlyList<Deployment>> ListLatestVersionsAsync(int count, CancellationToken cancellationToken)
     {
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         IReadOnlyList<DeploymentRecord> records = await store
@@ -69,7 +73,7 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
         List<Deployment> versions = [];
-        foreach (DeploymentRecord record in records)
+        foreach (DeploymentRecord record in records.TakeLast(count))
             versions.Add(await node.Catalog.DescribeAsync(record).ConfigureAwait(false));
         return versions.Count > 0 ? versions : throw NotFound(null);
     }

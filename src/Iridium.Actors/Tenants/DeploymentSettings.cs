@@ -19,7 +19,7 @@ internal static class DeploymentSettings
                 Description = setting.Description,
                 Type = setting.Type,
                 IsList = setting.IsList,
-                Choices = [.. setting.Choices.Select(choice => JsonElement.Parse(choice))],
+                Choices = [.. JsonElement.Parse($"[{string.Join(',', setting.Choices)}]").EnumerateArray()],
                 DefaultValue = JsonElement.Parse(setting.Default),
                 Value = JsonElement.Parse(setting.Value),
             },

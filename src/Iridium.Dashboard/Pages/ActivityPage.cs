@@ -27,9 +27,11 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
 
     public static async Task<Html> RenderAsync(Visit visit)
     {
+        // The page shows neither of these, which would be most of what it holds.
         List<Deployment> automations = await visit
             .Client.ListDeploymentsAsync(visit.Cancellation)
             .Take(MaxAutomations)
+            .Select(one => one with { Settings = [], Warnings = [] })
             .ToListAsync(visit.Cancellation);
         IReadOnlyList<Recipe> recipes = await visit.Client.ListRecipesAsync(visit.Cancellation);
         return await new ActivityPage(visit, automations, recipes).RenderAsync();

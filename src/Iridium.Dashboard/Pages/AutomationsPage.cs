@@ -4,7 +4,10 @@ using static Iridium.Dashboard.Pages.Parts;
 namespace Iridium.Dashboard.Pages;
 
 /// <summary>What a customer has, and whether it works: the list of automations, and the page of one.</summary>
-/// <remarks>Neither needs the tenant's worker, so they appear at once while that is busy.</remarks>
+/// <remarks>
+/// They appear at once while the tenant's worker is busy. That only describes the recipes, after the application has
+/// supplied functions for this tenant.
+/// </remarks>
 internal static class AutomationsPage
 {
     /// <summary>Keeps the page from growing with every change. The newest versions are shown.</summary>
@@ -49,7 +52,7 @@ internal static class AutomationsPage
         AutomationView view = await AutomationView.ReadAsync(visit);
         IReadOnlyList<Deployment> versions = await visit
             .Client.GetDeploymentHandle(current.Name)
-            .ListVersionsAsync(visit.Cancellation);
+            .ListLatestVersionsAsync(ShownVersions, visit.Cancellation);
         Html settings = SettingsForm.RenderCard(visit, current, view.CountOf(current.Name, RunStatus.Waiting));
         string title = view.TitleOf(current);
         Html content = $"""
@@ -103,7 +106,7 @@ internal static class AutomationsPage
 
     private static Html Versions(Visit visit, IReadOnlyList<Deployment> versions)
     {
-        Html rows = Each(versions.Reverse().Take(ShownVersions), one =>
+        Html rows = Each(versions.Reverse(), one =>
         {
             string? note = one.Note ?? (one.RolledBackTo is { } earlier ? $"Back to version {earlier}" : null);
             Html author = one.Author is null ? None : Muted($"by {one.Author}");

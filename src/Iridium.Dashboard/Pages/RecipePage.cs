@@ -86,8 +86,7 @@ internal static class RecipePage
             return setting;
         JsonElement[] items = own.IsList ? [.. own.Value.EnumerateArray()] : [own.Value];
         bool fits =
-            setting.Choices.IsEmpty
-            || items.All(item => setting.Choices.Any(choice => JsonElement.DeepEquals(choice, item)));
+            setting.Choices.IsEmpty || SettingsForm.SetOf(items).IsSubsetOf(SettingsForm.SetOf(setting.Choices));
         return fits ? setting with { Value = own.Value } : setting;
     }
 

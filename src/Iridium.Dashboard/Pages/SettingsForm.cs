@@ -1,12 +1,13 @@
 using System.Globalization;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Iridium.Palladium.Errors;
 using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
 
 /// <summary>The fields for the settings of an automation or a recipe, and what saving them does.</summary>
-internal static class SettingsForm
+internal static partial class SettingsForm
 {
     public static Html RenderCard(Visit visit, Deployment current, string? waiting)
     {
@@ -119,8 +120,19 @@ internal static class SettingsForm
     }
 
     /// <summary>Replaces the names of settings in a message of the service with the labels of their fields.</summary>
+    /// <remarks>It makes one pass, because each label could name the next setting many times.</remarks>
     public static string WithLabels(string message, IEnumerable<DeploymentSetting> settings) =>
-        settings.Aggregate(message, (text, one) => text.Replace($"setting '{one.Name}'", $"setting “{LabelOf(one)}”"));
+        NamedSetting.Replace(message, found =>
+            settings.FirstOrDefault(one => one.Name == found.Groups["name"].Value) is { } setting
+                ? $"setting “{LabelOf(setting)}”"
+                : found.Value
+        );
+
+    [GeneratedRegex("setting '(?<name>[^']+)'")]
+    private static partial Regex NamedSetting { get; }
+
+    /// <summary>Returns the items of a list or the choices as JSON, in which equal values have equal texts.</summary>
+    public static HashSet<string> SetOf(IEnumerable<JsonElement> items) => [.. items.Select(item => item.GetRawText())];
 
     /// <summary>Reading the lines trims them, so saving any other field would change an item such as "Re: ".</summary>
     private static bool IsUntouchedList(Visit visit, DeploymentSetting setting) =>
@@ -156,13 +168,9 @@ internal static class SettingsForm
         Html marker = $"""<input type="hidden" name="{name}" value="">""";
         if (setting is { IsList: true, Choices.IsEmpty: false })
         {
+            HashSet<string> chosen = SetOf(value.EnumerateArray());
             Html boxes = Each(setting.Choices, choice =>
-                CheckBox(
-                    name,
-                    choice.GetRawText(),
-                    TextOf(choice),
-                    value.EnumerateArray().Any(item => JsonElement.DeepEquals(item, choice))
-                )
+                CheckBox(name, choice.GetRawText(), TextOf(choice), chosen.Contains(choice.GetRawText()))
             );
             return $"<fieldset><legend>{label}</legend>{marker}{boxes}{standard}</fieldset>";
         }
@@ -222,12 +230,11 @@ internal static class SettingsForm
     /// <summary>Check boxes have no order, so the items that stay keep theirs.</summary>
     private static JsonElement[] ChosenItems(DeploymentSetting setting, string?[] sent)
     {
-        JsonElement[] chosen = [.. setting.Choices.Where(choice => sent.Contains(choice.GetRawText()))];
-        JsonElement[] kept =
-        [
-            .. setting.Value.EnumerateArray().Where(item => chosen.Any(one => JsonElement.DeepEquals(one, item))),
-        ];
-        return [.. kept, .. chosen.Where(one => !kept.Any(item => JsonElement.DeepEquals(one, item)))];
+        HashSet<string?> chosen = [.. sent];
+        IEnumerable<JsonElement> others = setting.Choices.ExceptBy(SetOf(setting.Value.EnumerateArray()), one =>
+            one.GetRawText()
+        );
+        return [.. setting.Value.EnumerateArray().Concat(others).Where(item => chosen.Contains(item.GetRawText()))];
     }
 
     private static object ParseItem(DeploymentSetting setting, string text) =>

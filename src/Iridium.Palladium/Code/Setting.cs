@@ -29,6 +29,12 @@ internal sealed record Setting(
     public const int MaxValueLength = 10_000;
 
     /// <summary>
+    /// The most <see cref="Length"/> of all settings of a version. A type alias repeats its choices in each setting, so
+    /// a short source could otherwise make every list of deployments decode megabytes for each.
+    /// </summary>
+    public const int MaxTotalLength = 100_000;
+
+    /// <summary>
     /// Code asks for the value of its nth setting as for the argument with this index minus n. Environment variables
     /// have the indexes from -1 on, so a host without settings answers that there is none, and the default applies.
     /// </summary>
@@ -40,6 +46,9 @@ internal sealed record Setting(
     public string? Chosen { get; init; }
 
     public string Value => Chosen ?? Default;
+
+    /// <summary>The characters of JSON in its choices, its default and its chosen value.</summary>
+    public long Length => Choices.Sum(choice => (long)choice.Length) + Default.Length + (Chosen?.Length ?? 0);
 
     /// <summary>Whether it keeps the compiler's rules. One from a worker or an archive need not.</summary>
     public bool IsValid =>
@@ -88,7 +97,7 @@ internal sealed record Setting(
         try
         {
             using var document = JsonDocument.Parse(json);
-            string? fitted = IsList ? FitList(document.RootElement) : FitItem(document.RootElement);
+            string? fitted = IsList ? FitList(document.RootElement) : FitOne(document.RootElement);
             return fitted?.Length <= MaxValueLength ? fitted : null;
         }
         // The latter is for a string with an unpaired surrogate.
@@ -109,12 +118,15 @@ internal sealed record Setting(
         if (list.ValueKind != JsonValueKind.Array || list.GetArrayLength() > MaxValueLength)
             return null;
         string?[] items = [.. list.EnumerateArray().Select(FitItem)];
-        return items.Contains(null) ? null : $"[{string.Join(',', items)}]";
+        bool fits = !items.Contains(null) && (Choices.IsEmpty || !items.Except(Choices).Any());
+        return fits ? $"[{string.Join(',', items)}]" : null;
     }
 
-    private string? FitItem(JsonElement item)
-    {
-        string? fitted = (Type, item.ValueKind) switch
+    private string? FitOne(JsonElement item) =>
+        FitItem(item) is { } fitted && (Choices.IsEmpty || Choices.Contains(fitted)) ? fitted : null;
+
+    private string? FitItem(JsonElement item) =>
+        (Type, item.ValueKind) switch
         {
             ("str", JsonValueKind.String) => Quote(item.GetString()!),
             ("bool", JsonValueKind.True or JsonValueKind.False) => item.GetRawText(),
@@ -127,8 +139,6 @@ internal sealed record Setting(
             ("Decimal", JsonValueKind.String) => FitDecimal(item.GetString()!),
             _ => null,
         };
-        return fitted is not null && (Choices.IsEmpty || Choices.Contains(fitted)) ? fitted : null;
-    }
 
     /// <summary>Keeps the digits as they are written, because 2.50 prints differently from 2.5.</summary>
     private static string? FitDecimal(string text)

@@ -53,6 +53,7 @@ internal sealed class SettingReader(SourceModule module)
                 targets[value] = (hinted.Id, hint);
         }
         List<SettingSite> sites = [];
+        long length = 0;
         foreach ((Expression.Call call, Scope scope) in module.Names.Calls)
         {
             if (!_origins.IsOfPackage(call.Function, scope, "setting"))
@@ -66,7 +67,21 @@ internal sealed class SettingReader(SourceModule module)
             else if (sites.Count == Setting.Max)
                 Reject(call, $"a module can have {Setting.Max} settings", "put related values in a list");
             else if (Read(call, target.Name, target.Hint) is { } setting)
+            {
                 sites.Add(new SettingSite(setting, call));
+                length += setting.Length;
+            }
+            if (length > Setting.MaxTotalLength)
+            {
+                Reject(
+                    call,
+                    FormattableString.Invariant(
+                        $"the choices and defaults of all settings can have {Setting.MaxTotalLength:N0} characters"
+                    ),
+                    "offer fewer choices, or keep large data in a constant"
+                );
+                break;
+            }
         }
         RejectOtherBindings(sites);
         return [.. sites.OrderBy(site => site.Call.Span.Start)];

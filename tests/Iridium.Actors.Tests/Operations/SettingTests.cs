@@ -44,6 +44,25 @@ public sealed class SettingTests : EventTest
     private DeploymentHandle App => Client.GetDeploymentHandle("app");
 
     [Fact]
+    public async Task The_settings_of_a_version_are_limited_together()
+    {
+        string[] names = [.. Enumerable.Range(0, 11).Select(number => $"S{number}")];
+        string choices = string.Join(", ", Enumerable.Range(0, 500).Select(number => $"'{number:D20}'"));
+        string repeated = string.Concat(names.Select(name => $"{name}: list[Choice] = setting([])\n"));
+        await DeployWithAsync(string.Concat(names.Select(name => $"{name} = setting('')\n")));
+
+        var declared = await Assert.ThrowsAsync<Palladium.InvalidScriptException>(() =>
+            DeployWithAsync($"Choice = Literal[{choices}]\n{repeated}")
+        );
+        var chosen = await Assert.ThrowsAsync<DeploymentRejectedException>(() =>
+            SetAsync([.. names.Select(name => (name, (object?)new string('x', 9990)))])
+        );
+
+        Assert.Contains("100,000 characters", Assert.Single(declared.Errors).Message);
+        Assert.Contains("100,000 characters", chosen.Message);
+    }
+
+    [Fact]
     public async Task Each_type_reaches_new_and_running_instances()
     {
         Deployment first = await DeployWithAsync(EachType);

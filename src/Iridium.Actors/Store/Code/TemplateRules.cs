@@ -34,6 +34,9 @@ internal static class TemplateRules
             return "the note or the author of a version is too long";
         if (template.CalculateSize() > MaxBytes)
             return $"a version's arguments, settings, handlers, host functions and grants exceed {MaxBytes:N0} bytes";
+        if (template.ParsedSettings.Sum(setting => setting.Length) > Setting.MaxTotalLength)
+            return $"the choices, defaults and values of a version's settings exceed {Setting.MaxTotalLength:N0} "
+                + "characters as JSON";
         if (template.Settings.Count > Setting.Max || !template.ParsedSettings.All(setting => setting.IsValid))
             return "a version has too many settings, or an invalid one";
         if (template.Settings.DistinctBy(setting => setting.Name).Count() < template.Settings.Count)
