@@ -101,7 +101,7 @@ internal static class DeploymentRoutes
     private static SourceFile[] FilesOf(IEnumerable<PythonModule> modules) =>
         [.. modules.Select(module => new SourceFile(module.File, module.Text))];
 
-    /// <summary>Warnings and settings quote the source, which a role such as call or operate may not see.</summary>
+    /// <summary>These quote the source or the settings, which a role such as call or operate may not see.</summary>
     private static Deployment ForCaller(ApiRequest request, Deployment deployment) =>
         request.Caller.HasAny(IridiumRoles.Read | IridiumRoles.Deploy)
             ? deployment
@@ -109,6 +109,7 @@ internal static class DeploymentRoutes
             {
                 Warnings = [],
                 Settings = [],
+                RecipeProblem = null,
             };
 
     private static async Task<DeploymentDetails> DescribeAsync(ApiRequest request)

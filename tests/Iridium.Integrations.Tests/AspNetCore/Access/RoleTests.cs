@@ -92,6 +92,23 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
         Assert.Equal(count, reply.Is(200).Json.GetProperty("deployment").GetProperty("warnings").GetArrayLength());
     }
 
+    [Theory]
+    [InlineData(IridiumRoles.Read, true), InlineData(IridiumRoles.Call, false)]
+    public async Task The_problem_of_a_recipe_quotes_settings_so_a_mere_caller_gets_none(IridiumRoles role, bool sees)
+    {
+        const string Problem = "The setting 'TO' is ada@example.com";
+        await app.Client.ForTenant("behind").DeployAsync("lagging", new ProgramSource("pass", "lagging.py"));
+        (_, Actors.Store.ProgramStore store) = await app.Client.Context.GetStoreAsync(default);
+        await store.Database.ExecuteAsync(
+            "test",
+            $"UPDATE iridium_deployment SET recipe_problem = {Problem:encoded} WHERE name = 'lagging'"
+        );
+
+        Reply reply = await app.SendAsync("GET /deployments/lagging", null, await app.CreateTokenAsync(role, "behind"));
+
+        Assert.Equal(sees, reply.Is(200).Text.Contains(Problem, StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task Pausing_needs_operate_and_only_deploy_disables_or_undoes_that()
     {
