@@ -271,10 +271,11 @@ internal sealed class ClientContext(
     /// <summary>
     /// Converts the result of a call or a query. A small request can have a large result, whose conversion takes much
     /// time and several times its size. A tenant's large results therefore take turns, and count against it meanwhile.
+    /// That includes a failure, which is thrown.
     /// </summary>
     /// <exception cref="InvalidResultException">The result does not fit the type.</exception>
     public ValueTask<T> ReadResultAsync<T>(string tenant, IResponse response, CancellationToken cancellationToken) =>
-        SizeOf(response) >= ResultSize.Large && Node.Current is { } node
+        ResultSize.Of(response) >= ResultSize.Large && Node.Current is { } node
             ? ReadLargeResultAsync<T>(node.Tenants[tenant], response, cancellationToken)
             : new(Deserialize<T>(response));
 
@@ -302,23 +303,20 @@ internal sealed class ClientContext(
             _ => true,
         };
 
-    private static int SizeOf(IResponse response) =>
-        response switch
-        {
-            Returned result => result.Value.Length,
-            Failed failure => failure.Exception?.Length ?? 0,
-            _ => 0,
-        };
-
     private async ValueTask<T> ReadLargeResultAsync<T>(
         Tenant tenant,
         IResponse result,
         CancellationToken cancellationToken
     )
     {
-        using ByteWindow.Claim held = tenant.Requests.Results.Hold(SizeOf(result));
+        using ByteWindow.Claim held = tenant.Requests.Results.Hold(ResultSize.Of(result));
         using var turn = await SemaphoreTurn.TakeAsync(tenant.ResultTurn, cancellationToken).ConfigureAwait(false);
-        return Deserialize<T>(result);
+        if (result is not Failed failure)
+            return Deserialize<T>(result);
+        Exception error = failure.ToException();
+        // They are decoded on first use, which would be after this turn and outside any budget.
+        _ = (error as UncaughtException)?.Attributes;
+        throw error;
     }
 
     /// <returns>Null if the node has failed, or has not replied in time.</returns>

@@ -575,7 +575,9 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             };
             IResponse response = await DeliverAsync(request, invoke.Arguments.Length, options, cancellationToken)
                 .ConfigureAwait(false);
-            return await result(context, request, response.ThrowIfFailed(), cancellationToken).ConfigureAwait(false);
+            if (response is Failed)
+                return await context.ReadResultAsync<T>(id.Tenant, response, cancellationToken).ConfigureAwait(false);
+            return await result(context, request, response, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure)
         {

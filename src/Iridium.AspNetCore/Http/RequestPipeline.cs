@@ -1,8 +1,6 @@
 using Iridium.Actors.Tenants;
 using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Responses;
-using Iridium.Palladium;
-using Iridium.Runtime.Protocol;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 
@@ -61,7 +59,8 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
             audit?.Complete();
         }
 
-        // A problem can be as large as a result, so it is written while the request is still charged.
+        // A problem can be as large as a result, so it is written while the request is still charged. Nothing may
+        // wait before that write, because no budget counts the failure meanwhile.
         async Task ServeAsync(RequestTicket ticket)
         {
             try
@@ -75,9 +74,6 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
             }
             catch (Exception failure) when (!BreaksArchive(failure) && !IsForged(failure))
             {
-                // Many calls can fail at once, long after their turns, and attributes can expand to megabytes of JSON.
-                if (failure is UncaughtException { Serialized.Length: >= ResultSize.Large })
-                    await ticket.TakeTurnAsync().WaitAsync(context.RequestAborted);
                 await FailAsync(context, route, failure, caller, ticket);
             }
         }

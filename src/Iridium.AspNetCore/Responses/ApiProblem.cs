@@ -1,4 +1,6 @@
+using System.Buffers;
 using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 using Iridium.Client.Http;
@@ -124,7 +126,7 @@ internal sealed class ApiProblem(Problem body) : Exception(body.Detail)
 
     public async Task WriteAsync(HttpResponse response)
     {
-        byte[] json = JsonSerializer.SerializeToUtf8Bytes(body, ApiJson.Options);
+        ReadOnlyMemory<byte> json = Serialize();
         WriteHeaders(response);
         response.ContentType = "application/problem+json";
         // EventSource gives up for good after any status but 200, and tries again after a stream has ended.
@@ -133,10 +135,24 @@ internal sealed class ApiProblem(Problem body) : Exception(body.Detail)
             response.StatusCode = StatusCodes.Status200OK;
             response.ContentType = "text/event-stream";
             byte[] start = Encoding.UTF8.GetBytes($"retry: {ReconnectMilliseconds}\nevent: problem\ndata: ");
-            json = [.. start, .. json, .. "\n\n"u8];
+            json = (byte[])[.. start, .. json.Span, .. "\n\n"u8];
         }
         response.ContentLength = json.Length;
         await response.Body.WriteAsync(json);
+    }
+
+    /// <remarks>
+    /// The serializer's own buffer would double until megabytes of attributes fit, and the array pool would keep one of
+    /// each size for each thread.
+    /// </remarks>
+    private ReadOnlyMemory<byte> Serialize()
+    {
+        int attributes = body.Exception?.Attributes?.Values.Sum(one => JsonMarshal.GetRawUtf8Value(one).Length) ?? 0;
+        var buffer = new ArrayBufferWriter<byte>(attributes + attributes / 16 + 1024);
+        var format = new JsonWriterOptions { Encoder = ApiJson.Options.Encoder, MaxDepth = ApiJson.Options.MaxDepth };
+        using (var writer = new Utf8JsonWriter(buffer, format))
+            JsonSerializer.Serialize(writer, body, ApiJson.Options);
+        return buffer.WrittenMemory;
     }
 
     /// <summary>The standard has it send both headers. Other clients read a status, and get it.</summary>

@@ -72,6 +72,28 @@ public sealed class CallTests : IDisposable
         Assert.InRange(raised.Attributes.Count, 1, 9);
     }
 
+    [Fact]
+    public async Task A_large_failure_is_converted_in_its_turn_as_a_large_result_is()
+    {
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle app = await tenant.DeployAsync(
+            "app",
+            """
+            def fail():
+                error = ValueError()
+                error.text = "x" * 200_000
+                raise error
+            """
+        );
+
+        var raised = await Assert.ThrowsAsync<UncaughtException>(() => app.CallAsync<object>("fail", []));
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        int count = raised.Attributes.Count;
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1000);
+        Assert.Equal((1, 200_000), (count, raised.Attributes["text"].GetString()!.Length));
+    }
+
     [Trait("Category", "Long")]
     [Fact]
     public async Task A_cancellation_reaches_a_child_after_a_crash()
