@@ -34,25 +34,35 @@ internal sealed class MessageTable(SqlDatabase database)
         database.WriteAsync("relay", write => ValueTask.FromResult(Array.ConvertAll(inserts, one => write.Add(one))))
     );
 
-    /// <param name="tenant">Whose turn the write takes.</param>
+    /// <param name="tenant">Whose turns the write and the read take.</param>
     public Task WriteAsync(string tenant, long sender, long recipient, byte[] data) =>
         _writes.RunAsync(
             tenant,
             $"""
-            INSERT INTO iridium_message (sender, recipient, written_at, data)
-            VALUES ({sender}, {recipient}, {Db.Now}, {data})
+            INSERT INTO iridium_message (sender, recipient, party, written_at, data)
+            VALUES ({sender}, {recipient}, {tenant}, {Db.Now}, {data})
             """
         );
 
-    /// <summary>Reads the oldest messages for a node.</summary>
+    /// <summary>Reads a page of a node's messages. Those of each tenant keep their order.</summary>
+    /// <remarks>
+    /// The page takes the oldest message of each tenant, the smallest first, then the next of each, and so on. In the
+    /// order of their numbers, one tenant's backlog would delay all others until their messages expire.
+    /// </remarks>
     public Task<IReadOnlyList<StoredMessage>> ReadAsync(long recipient) =>
         database.QueryAsync(
             $"""
-            SELECT number, sender, data FROM (
-                SELECT number, sender, data, SUM(length(data)) OVER (ORDER BY number) - length(data) AS preceding_bytes
-                FROM iridium_message {Db.Index("iridium_message_recipient")}
-                WHERE recipient = {recipient} AND written_at >= (SELECT {Db.NowPlus(-Lifetime)})) waiting
-            WHERE preceding_bytes < {PageBytes} ORDER BY number LIMIT {PageRows}
+            SELECT number, sender, data FROM iridium_message WHERE number IN (
+                SELECT number FROM (
+                    SELECT number, turn, bytes, SUM(bytes) OVER (ORDER BY turn, bytes, number) - bytes AS earlier_bytes
+                    FROM (
+                        SELECT number, length(data) AS bytes,
+                            ROW_NUMBER() OVER (PARTITION BY party ORDER BY number) AS turn
+                        FROM iridium_message {Db.Index("iridium_message_recipient")}
+                        WHERE recipient = {recipient} AND written_at >= (SELECT {Db.NowPlus(-Lifetime)})) waiting
+                    ) in_turns
+                WHERE earlier_bytes < {PageBytes} ORDER BY turn, bytes, number LIMIT {PageRows})
+            ORDER BY number
             """,
             row => new StoredMessage(row.Long("number"), row.Long("sender"), row.Bytes("data"))
         );

@@ -66,6 +66,7 @@ CREATE TABLE iridium_message (
     number INTEGER PRIMARY KEY AUTOINCREMENT,
     sender INTEGER NOT NULL,                -- The id of a node.
     recipient INTEGER NOT NULL,
+    party TEXT NOT NULL,                    -- Whose turn it takes: a tenant's name, or empty for the nodes' own.
     written_at TIMESTAMP NOT NULL,
     data BLOB NOT NULL
 );
