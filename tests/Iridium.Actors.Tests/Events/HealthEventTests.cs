@@ -228,13 +228,14 @@ public sealed class HealthEventTests : EventTest
             SELECT id, 'old-' || n, 'health', 'app', 'queued' FROM iridium_tenant, counted ORDER BY n
             """
         );
+        await Store.Database.ExecuteAsync("test", $"UPDATE iridium_inbox SET {InboxTable.MakeDue} WHERE key = 'old-1'");
 
         await FailAsync("a", "first");
         await SweepAsync();
 
         Assert.Equal(
             (10_000, 0),
-            (Database.Count("iridium_inbox"), Database.Count("iridium_inbox WHERE key = 'old-1'"))
+            (Database.Count("iridium_inbox"), Database.Count("iridium_inbox WHERE key = 'old-2'"))
         );
         Assert.Contains(Host.Log, line => line.Contains("will not reach the application"));
     }

@@ -10,8 +10,11 @@ namespace Iridium.Actors.Store;
 /// </remarks>
 internal sealed class HealthNotices(SqlDatabase database)
 {
-    /// <summary>No quota counts these rows, and an application can remove its handler for good.</summary>
-    private const int MaxQueuedOfSubject = 10_000;
+    /// <summary>
+    /// No quota counts these rows, and an application can remove its handler for good. They outlast their deployment,
+    /// so a limit for each subject would not stop a tenant that keeps deploying under new names.
+    /// </summary>
+    public const int MaxOfTenant = 10_000;
 
     private long? _registeredIn;
 
@@ -19,7 +22,7 @@ internal sealed class HealthNotices(SqlDatabase database)
     public bool HasHandler { get; set; }
 
     /// <summary>Queues an event, unless no node of the store has ever had a handler.</summary>
-    /// <returns>The statement that drops the oldest, if too many wait.</returns>
+    /// <returns>The statement that drops its subject's oldest queued event, if the tenant has too many.</returns>
     public static SqlStatement Add(SqlTransaction transaction, long tenant, StoredEvent published)
     {
         string key = $"health-{published.Id}";
@@ -31,9 +34,18 @@ internal sealed class HealthNotices(SqlDatabase database)
             FROM iridium_store WHERE has_health_handler
             """
         );
-        SqlText surplus = $"{rows} ORDER BY position DESC, number DESC LIMIT 1 OFFSET {MaxQueuedOfSubject}";
+        // No index has all of a tenant's rows, but the first one of each subject leads to the others.
+        SqlText surplus = $"""
+            SELECT 1 FROM iridium_inbox head {Db.Index("iridium_inbox_range")}
+                CROSS JOIN iridium_inbox n {Db.Index("iridium_inbox_target")}
+            WHERE head.tenant = {tenant} AND head.state IN ('due', 'postponed') AND head.deployment IS NULL
+                AND head.due_at IS NOT NULL AND head.kind = 'health'
+                AND n.tenant = head.tenant AND n.target = head.target AND n.kind = 'health' AND n.key <> {key}
+            LIMIT 1 OFFSET {MaxOfTenant - 1}
+            """;
+        SqlText oldest = $"{rows} AND state = 'queued' ORDER BY position, number LIMIT 1";
         SqlStatement dropped = transaction.Add(
-            $"DELETE FROM iridium_inbox WHERE {Db.Rows(surplus)} AND state = 'queued'"
+            $"DELETE FROM iridium_inbox WHERE {Db.Rows(oldest)} AND ({surplus}) IS NOT NULL"
         );
         Advance(transaction, tenant, published.Subject);
         return dropped;
