@@ -97,6 +97,14 @@ internal static class ArchiveCommands
             throw session.Misuse("--deployment and --program exclude each other", "give one of them");
         if (options is { Move: true } and not { Deployment: null, Program: null })
             throw session.Misuse("only a whole tenant can move", "leave out --move, or --deployment and --program");
+        string tenant = session.Tenant ?? ProgramId.DefaultTenant;
+        // An export that is interrupted has read data too. The location can contain a password.
+        if (store is not null)
+            session.Audit(
+                store,
+                tenant,
+                $"export {options.Program ?? options.Deployment ?? "the tenant"} with --store"
+            );
         ArchiveSummary archive;
         try
         {
@@ -104,7 +112,6 @@ internal static class ArchiveCommands
             using (ProgressBar bar = session.ShowProgress("Exporting", "programs"))
             {
                 options = options with { Progress = bar };
-                string tenant = session.Tenant ?? ProgramId.DefaultTenant;
                 archive = store is null
                     ? await DownloadAsync(session, file.Stream, options)
                     : await IridiumStore.ExportAsync(store, tenant, file.Stream, options, session.Interrupted);

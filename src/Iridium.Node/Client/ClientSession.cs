@@ -32,6 +32,9 @@ internal sealed record ClientSession(ParseResult Words, ApiClient Api, bool Json
     /// <summary>How the user of this command gives another address.</summary>
     public string HowToAddress { get; init; } = "with --server or IRIDIUM_SERVER";
 
+    /// <summary>Records what the command does without the API, given the store, the tenant and the action.</summary>
+    public required Action<string, string, string> Audit { get; init; }
+
     /// <summary>The tenant that was asked for, if any.</summary>
     public string? Tenant => Api.Tenant;
 

@@ -3,10 +3,12 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using System.Security.Claims;
 using Iridium.Actors;
+using Iridium.Actors.Diagnostics;
 using Iridium.AspNetCore;
 using Iridium.Node.Endpoints;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Iridium.Node.Client;
 
@@ -61,6 +63,8 @@ internal sealed class ShellTool(IServiceProvider services, ShellOptions options)
             var session = new ClientSession(parsed, api, parsed.GetValue<string>("--output") == "json", output, errors)
             {
                 OwnsConsole = false,
+                Audit = (_, tenant, action) =>
+                    services.GetRequiredService<AuditLog>().Record(new AuditScope("shell"), tenant, action),
                 MaxSourceBytes = options.MaxFileBytes,
             };
             return await ((ClientCommand)parsed.CommandResult.Command).RunAsync(session) == ExitCode.Ok;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Iridium.Node.Client;
 using Iridium.Node.Hosting;
+using Iridium.Node.Operations;
 using Iridium.Node.Options;
 using Iridium.Node.Terminal;
 
@@ -93,7 +94,11 @@ internal sealed class IridiumCommand
         string? pbm = _pbm.ServerOf(run.Words);
         ApiClient api = pbm is null ? _server.Connect(run.Words, interrupted) : _server.Connect(pbm, interrupted);
         using HttpClient http = api.Http;
-        var session = new ClientSession(run.Words, api, run.Settings.Json, run.Output, run.Errors);
+        var session = new ClientSession(run.Words, api, run.Settings.Json, run.Output, run.Errors)
+        {
+            Audit = (store, tenant, action) =>
+                StoreAudit.Record(run.Settings with { Store = store }, run.Errors, tenant, action),
+        };
         return await command.RunAsync(pbm is null ? session : session with { HowToAddress = "as the first argument" });
     }
 

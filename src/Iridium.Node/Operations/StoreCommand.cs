@@ -1,11 +1,8 @@
 using Iridium.Actors;
-using Iridium.Actors.Diagnostics;
 using Iridium.Node.Hosting;
 using Iridium.Node.Options;
 using Iridium.Node.Terminal;
 using Iridium.Node.Text;
-using Serilog.Core;
-using Serilog.Extensions.Logging;
 
 namespace Iridium.Node.Operations;
 
@@ -102,22 +99,7 @@ internal sealed class StoreCommand(
     private static UserErrorException Unusable(Exception error, string advice = "correct this and try again") =>
         new(error.Message, "--store or iridium.store.location", advice, ExitCode.NotStarted);
 
-    /// <summary>Records a change that no node has made, beside the audit logs of this machine's nodes.</summary>
-    private void Audit(string? tenant, string change)
-    {
-        // A data directory that this user created could be closed to the user that the node runs as.
-        if (settings.Store is not null && !Directory.Exists(settings.DataRoot))
-        {
-            errors.WriteLine($"This change is in no audit log, because {settings.DataRoot} does not exist.");
-            return;
-        }
-        string folder = DataDirectory.Open(settings, Environment.GetEnvironmentVariable).Path;
-        Logger log = NodeLog.Open(file: null, level: "OFF", Path.Combine(folder, "audit.log"));
-        using (var loggers = new SerilogLoggerFactory(log))
-        using (var audit = new AuditLog(loggers.CreateLogger(AuditLog.Category), TimeProvider.System))
-            audit.Record(new AuditScope($"user {Environment.UserName} without a node"), tenant, change);
-        NodeLog.Close(log);
-    }
+    private void Audit(string? tenant, string change) => StoreAudit.Record(settings, errors, tenant, change);
 
     private void Print(StoreVerification result)
     {

@@ -13,6 +13,20 @@ public sealed class ArchiveCommandTests(Daemon node) : IClassFixture<Daemon>
     private string Store => Path.Combine(node.Folder.Path, "programs.db");
 
     [Fact]
+    public async Task An_export_that_reads_the_store_itself_has_an_audit_entry()
+    {
+        string archive = await CreateAsync("audited");
+        node.Variables["IRIDIUM_DATA_ROOT_DIR"] = node.Folder.Path;
+
+        await RunAsync("export", archive, "--store", Store, "--tenant", "audited", "--deployment", "counter");
+
+        Assert.Contains(
+            $"user {Environment.UserName} without a node, tenant audited: export counter with --store",
+            File.ReadAllText(Path.Combine(node.Folder.Path, "audit.log"))
+        );
+    }
+
+    [Fact]
     public async Task A_tenant_is_moved_resumed_and_debugged()
     {
         string archive = await CreateAsync("acme");
@@ -51,6 +65,7 @@ public sealed class ArchiveCommandTests(Daemon node) : IClassFixture<Daemon>
     public async Task Bad_files_and_names_get_errors_and_leave_the_earlier_archive()
     {
         string archive = await CreateAsync("backup");
+        node.Variables["IRIDIUM_DATA_ROOT_DIR"] = node.Folder.Path;
         await RunAsync("export", archive, "--store", Store, "--tenant", "backup", "--program", "counter/a");
         byte[] bytes = File.ReadAllBytes(archive);
 

@@ -16,7 +16,7 @@ public sealed class ReceivedTests
     public void The_response_of_a_newer_node_is_read_and_its_json_is_printed_whole(bool json, string expected)
     {
         using var output = new StringWriter();
-        var session = new ClientSession(null!, null!, json, output, TextWriter.Null);
+        var session = new ClientSession(null!, null!, json, output, TextWriter.Null) { Audit = (_, _, _) => { } };
 
         session.Print(new Received<JobDescription>(JsonElement.Parse(FromNewerNode)), job =>
             $"{job.Id} {job.Action.ToName()} {job.Status.ToName()}"
