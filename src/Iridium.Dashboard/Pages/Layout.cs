@@ -92,8 +92,8 @@ internal static class Layout
         Html signOut = When(
             TokenSignIn.IsSignedIn(visit.Context),
             $"""
-            <form method="post" action="sign-in" data-reload><button title="{visit.Caller.Name}">Sign out</button>
-            </form>
+            <form method="post" action="sign-in" data-reload data-sign-out>
+              <button title="{visit.Caller.Name}">Sign out</button></form>
             """
         );
         return $"""

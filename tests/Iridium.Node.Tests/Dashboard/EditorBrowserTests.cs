@@ -1,4 +1,5 @@
 using Iridium.Actors;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Iridium.Node.Tests.Dashboard;
 
@@ -60,6 +61,30 @@ public sealed class EditorBrowserTests(DashboardHost host) : IClassFixture<Dashb
         await tab.ShowsAsync("#problems", "No errors");
         await tab.ShowsAsync("#restored[hidden]", "");
         tab.AssertNoProblems();
+    }
+
+    [Fact]
+    public async Task Signing_out_removes_the_drafts_from_the_browser()
+    {
+        const string CountDrafts = "Object.keys(localStorage).filter(key => key.startsWith('iridium-draft')).length";
+        IssuedToken issued = await host
+            .Services.GetRequiredService<IIridiumTokens>()
+            .CreateAsync("author", IridiumRoles.Read | IridiumRoles.Deploy, "leaving");
+        await using DashboardTab tab = await DashboardTab.OpenAsync();
+        await tab.Page.GoToAsync($"{host.Address}tokens/");
+        await tab.Page.TypeAsync("[name=token]", issued.Secret);
+        await tab.FollowAsync("button", "Sign in");
+        await tab.Page.GoToAsync($"{host.Address}tokens/editor");
+        await tab.ShowsAsync("#problems", "No errors");
+        await tab.Page.EvaluateExpressionAsync("monaco.editor.getModels()[0].setValue('private = 1')");
+        await tab.Page.WaitForExpressionAsync($"{CountDrafts} === 1");
+
+        await tab.ClickAsync("button", "Sign out");
+        await tab.ShowsAsync("#confirm[open]", "discard the drafts");
+        await tab.FollowAsync("#confirm button", "Confirm");
+
+        await tab.ShowsAsync("button", "Sign in");
+        Assert.Equal(0, await tab.Page.EvaluateExpressionAsync<int>(CountDrafts));
     }
 
     [Fact]
