@@ -162,6 +162,13 @@ public sealed class JobTests : IAsyncLifetime
         );
         await alarm.Call("arm");
         await UntilPassivatedAsync();
+        // A sweep begins only when the poll has found a row for it.
+        _store.Execute(
+            $"""
+            INSERT INTO iridium_message (sender, recipient, party, written_at, data)
+            VALUES (1, 2, '', {TestStore.Time(0)}, '')
+            """
+        );
         await TestNode.Until(() => faults.Operations.Any(operation => BeginsSweep(operation)));
 
         time.Advance(TimeSpan.FromHours(2));

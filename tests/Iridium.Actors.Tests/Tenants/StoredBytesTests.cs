@@ -34,6 +34,7 @@ public sealed class StoredBytesTests(ITestOutputHelper output) : IDisposable
         "iridium_receipt",
         "iridium_revision",
         "iridium_node",
+        // A row lasts for seconds, and each tenant has a bounded share of the writes.
         "iridium_message",
         // A tenant has one row, or one for each concurrent transaction.
         "iridium_tenant",
