@@ -172,11 +172,7 @@ internal sealed class ClientContext(
     public async Task<bool> AnnounceAsync(string tenant, INodeRequest request, CancellationToken cancellationToken)
     {
         NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
-        // Another cluster holds the store, so this node cannot tell those that run the programs. Within this time, each
-        // of them reads the change with a renewal, or loses its lease.
-        if (node.Session.HasRival)
-            await Task.Delay(options.Membership.LeaseDuration, node.Environment.Time, cancellationToken)
-                .ConfigureAwait(false);
+        await WaitForUnknownHoldersAsync(node, cancellationToken).ConfigureAwait(false);
         bool[] areTold = await Task.WhenAll(node.Membership.View.Everyone.Select(TellAsync)).ConfigureAwait(false);
         return !areTold.Contains(false);
 
@@ -292,6 +288,22 @@ internal sealed class ClientContext(
         {
             throw new InvalidResultException(mismatch.Message, mismatch);
         }
+    }
+
+    /// <summary>
+    /// Waits while there is a lease holder that this node cannot address: one that has not said Hello since this node
+    /// joined, or a node of another cluster. Within a lease, it reads the change with a renewal, or loses its lease.
+    /// </summary>
+    private async Task WaitForUnknownHoldersAsync(NodeServices node, CancellationToken cancellationToken)
+    {
+        long began = Time.GetTimestamp();
+        // A node without a lease may not have read the table of nodes yet.
+        if (node.Session is { HasLease: false, ReachableStore: not null })
+            await node.Session.PeekAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        while (HasUnknownHolder(node.Membership.View) && Time.GetElapsedTime(began) < options.Membership.LeaseDuration)
+            await node.Session.PauseAsync(cancellationToken).ConfigureAwait(false);
+
+        static bool HasUnknownHolder(ClusterView view) => view.Leases.Any(id => view.FindAny(id) is null);
     }
 
     /// <summary>A standby runs no named programs, and the id of a script can name only a member.</summary>

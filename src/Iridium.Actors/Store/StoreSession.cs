@@ -64,9 +64,6 @@ internal sealed class StoreSession(
     /// <inheritdoc cref="StoreStatus.IsProblemLasting"/>
     public bool IsProblemLasting => _status.IsProblemLasting;
 
-    /// <inheritdoc cref="StoreStatus.HasRival"/>
-    public bool HasRival => _status.HasRival;
-
     /// <inheritdoc cref="StoreStatus.Revisions"/>
     public Revisions Revisions => _status.Revisions;
 

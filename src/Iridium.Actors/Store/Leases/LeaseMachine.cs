@@ -540,7 +540,6 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
             Problem = Mismatch ?? _problem ?? silence,
             IsProblemLasting = Mismatch is not null || (HasRivalCluster && IsRivalLasting),
             IsStandby = _isStandby && !_isDraining,
-            HasRival = HasRivalCluster,
             WriteProblem = _writeProblem,
             Nodes = _table.Nodes,
             Revisions = _table.Revisions,

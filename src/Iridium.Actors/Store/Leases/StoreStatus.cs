@@ -65,9 +65,6 @@ internal sealed record StoreStatus
     /// </summary>
     public bool IsStandby { get; init; }
 
-    /// <summary>Whether this member has been denied a lease, because a node of another cluster has one.</summary>
-    public bool HasRival { get; init; }
-
     /// <summary>Why commits fail although the store answers; null if they are not known to.</summary>
     public string? WriteProblem { get; init; }
 
