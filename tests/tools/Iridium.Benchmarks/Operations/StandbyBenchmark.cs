@@ -39,11 +39,14 @@ internal sealed class StandbyBenchmark : IBenchmark
         {
             ["TERM"] = MeasureAsync("TERM").GetAwaiter().GetResult(),
             ["KILL"] = MeasureAsync("KILL").GetAwaiter().GetResult(),
+            // The daemon's port refuses connections after kill -9. Without that sign, the standby waits for its lease.
+            ["STOP"] = MeasureAsync("STOP").GetAwaiter().GetResult(),
         };
         yield return Duel.Once("an event, until its handler starts", "s", () => rounds["KILL"][0], "0.3");
         yield return Duel.Once("a call", "s", () => rounds["KILL"][1], "0.5");
         yield return Duel.Once("a call during the takeover after SIGTERM", "s", () => rounds["TERM"][2], "3");
         yield return Duel.Once("a call during the takeover after kill -9", "s", () => rounds["KILL"][2], "10");
+        yield return Duel.Once("the same without a sign of the end", "s", () => rounds["STOP"][2], "10");
     }
 
     /// <returns>The median delays of events and calls, and the time until the standby itself has run a call.</returns>
@@ -85,6 +88,7 @@ internal sealed class StandbyBenchmark : IBenchmark
             isStandby = cluster.Status.IsStandby;
         }
         double takeover = Stopwatch.GetElapsedTime(signaled).TotalSeconds;
+        daemon.Process.Kill();
         await host.StopAsync();
         return [Duel.Median(events), Duel.Median(calls), takeover];
 
