@@ -4,7 +4,7 @@ using Iridium.Dashboard;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddSingleton<IMessageSender, LogMessageSender>();
-IIridiumBuilder automations = builder.Services.AddIridium();
+IIridiumBuilder automations = builder.Services.AddIridium(builder.Configuration.GetSection("Iridium"));
 if (builder.Configuration.GetConnectionString("Iridium") is { } connectionString)
     automations.UsePostgreSql(connectionString);
 else
