@@ -346,8 +346,8 @@ public static partial class IridiumHostingExtensions
     /// <remarks>
     /// After an exception or a crash, the handler is called again with the same <see cref="HealthEvent.Id"/>, and the
     /// later events of that deployment wait. Other events arrive concurrently. Not every node needs the handler: while
-    /// none that has it is running, the events wait in the store. If more than 10,000 of one deployment wait, the node
-    /// drops the oldest, and logs a warning.
+    /// none that has it is running, the events wait in the store. While 10,000 of one tenant wait, the node drops one
+    /// for each new one, and logs a warning.
     /// </remarks>
     /// <exception cref="InvalidOperationException">A handler has been registered already.</exception>
     public static IIridiumBuilder AddHealthEventHandler<TService>(

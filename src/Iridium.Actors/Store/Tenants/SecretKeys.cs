@@ -61,7 +61,8 @@ internal sealed class SecretKeys(SecretOptions options, byte[]? storeKey = null)
             : throw new SecretRejectedException(
                 "This node has no key to encrypt secrets with. "
                     + "An operator can make one with `openssl rand -base64 32`, "
-                    + "and give it to all nodes as iridium.secrets.keys (IRIDIUM_SECRET_KEYS)."
+                    + "and give it to all nodes as iridium.secrets.keys (IRIDIUM_SECRET_KEYS), "
+                    + "or in an application as IridiumOptions.Secrets.Keys."
             );
 
     public StoredSecret Encrypt(StoredSecret secret, string value)
