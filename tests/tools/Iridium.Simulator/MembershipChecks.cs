@@ -91,13 +91,14 @@ internal sealed class MembershipChecks(Simulation world)
     {
         SimulatedNode node = world.AllNodes.First(one => one.Id == id);
         // Each rewind of the store can bring back the lease of a process that has ended.
-        if (node.Process.HasEnded)
+        // And a node that gets no reply from a flaky store does not remember its accusation, so it makes another.
+        if (node.Process.HasEnded || world.Store.FaultRate > 0)
             return;
         _revocations.RemoveAll(earlier => world.Timeline.Now - earlier.At > Settings.Lease);
         _revocations.Add((node, world.Timeline.Now));
         int count = _revocations.Count(one => one.Node == node);
         world.Log.Check(
-            count <= world.Settings.Nodes || world.Store.FaultRate > 0,
+            count <= world.Settings.Nodes,
             null,
             $"A node that keeps renewing keeps its lease, but {node} has lost it {count} times within one."
         );
