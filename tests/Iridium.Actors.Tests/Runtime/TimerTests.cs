@@ -82,7 +82,7 @@ public sealed class TimerTests : IDisposable
                 ),
                 (() => timers.Call("nan"), "finite"),
                 (() => timers.Call("both"), "not both"),
-                (() => timers.Call("recur", "61 * * * *", "UTC"), "is invalid"),
+                (() => timers.Call("recur", "61 * * * *", "UTC"), "the minute must be from 0 to 59, and not 61"),
                 (() => timers.Call("recur", "", "UTC"), "is invalid"),
                 (() => timers.Call("recur", "0 0 30 2 *", "UTC"), "never occurs"),
                 (() => timers.Call("recur", "* * * * *", "Mars"), "no time zone"),

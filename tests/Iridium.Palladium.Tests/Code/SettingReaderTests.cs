@@ -90,7 +90,10 @@ public sealed class SettingReaderTests
     {
         const string Source = "HOUR = setting(24)\n@on(cron=f'0 {HOUR} * * *')\ndef daily(event): pass";
 
-        Assert.Contains("'0 24 * * *' is invalid", Sources.ErrorsOf(Imports + Source));
+        Assert.Contains(
+            "the hour must be from 0 to 23, and not 24 (cron '0 24 * * *')",
+            Sources.ErrorsOf(Imports + Source)
+        );
     }
 
     private static string Run(string source)
