@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Akka.Actor;
 using Iridium.Actors.Activations;
@@ -61,21 +62,52 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         return await store.Runs.CountUnfinishedAsync(tenant, name).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    public Task<IReadOnlyList<Deployment>> ListVersionsAsync(CancellationToken cancellationToken = default) =>
-        ListLatestVersionsAsync(int.MaxValue, cancellationToken);
+    public async Task<IReadOnlyList<Deployment>> ListVersionsAsync(CancellationToken cancellationToken = default) =>
+        await ReadVersionsAsync(after: 0, cancellationToken).ToListAsync(cancellationToken).ConfigureAwait(false);
 
-    /// <summary>Returns them oldest first. Each instance can keep a version, so there can be thousands.</summary>
+    /// <summary>
+    /// Reads the versions after a number, the oldest first. Each instance can keep a version, so there can be
+    /// thousands.
+    /// </summary>
+    public async IAsyncEnumerable<Deployment> ReadVersionsAsync(
+        int after,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        await RequireAsync(store, null).WaitAsync(cancellationToken).ConfigureAwait(false);
+        IAsyncEnumerable<DeploymentRecord> records = Paging.ReadAllAsync<DeploymentRecord>(
+            ClientContext.Page,
+            last => store.Deployments.ListVersionsAsync(tenant, name, last?.Version ?? after, ClientContext.Page),
+            cancellationToken
+        );
+        await foreach (DeploymentRecord record in records.ConfigureAwait(false))
+            yield return await node.Catalog.DescribeAsync(record).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns the latest versions, the oldest first.</summary>
     public async Task<IReadOnlyList<Deployment>> ListLatestVersionsAsync(int count, CancellationToken cancellationToken)
     {
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         IReadOnlyList<DeploymentRecord> records = await store
-            .Deployments.ListVersionsAsync(tenant, name)
+            .Deployments.ListLatestVersionsAsync(tenant, name, count)
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
         List<Deployment> versions = [];
-        foreach (DeploymentRecord record in records.TakeLast(count))
+        foreach (DeploymentRecord record in records.Reverse())
             versions.Add(await node.Catalog.DescribeAsync(record).ConfigureAwait(false));
         return versions.Count > 0 ? versions : throw NotFound(null);
+    }
+
+    /// <summary>Describes one version; null if it is not kept.</summary>
+    public async Task<Deployment?> FindVersionAsync(int version, CancellationToken cancellationToken)
+    {
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        DeploymentRecord? record = await store
+            .Deployments.FindAsync(tenant, name, version)
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
+        return record is null ? null : await node.Catalog.DescribeAsync(record).ConfigureAwait(false);
     }
 
     /// <summary>Describes the functions of a version, which a worker of the tenant reads from its code.</summary>

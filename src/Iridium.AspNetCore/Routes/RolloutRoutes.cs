@@ -29,7 +29,7 @@ internal static class RolloutRoutes
         [
             Get("listVersions", $"{Deployment}/versions", IridiumRoles.Read | IridiumRoles.Deploy)
                 .WithSummary("Lists a deployment's versions, the oldest first.")
-                .Returns(request => HandleOf(request).ListVersionsAsync(request.Cancellation)),
+                .ReturnsPage(ListVersionsAsync, one => $"{one.Version}"),
             Get("getRollout", $"{Deployment}/rollout", IridiumRoles.Read | IridiumRoles.Deploy)
                 .WithSummary("Counts the instances on each version, and lists those that rejected the latest.")
                 .Returns(request => HandleOf(request).GetStatusAsync(request.Cancellation)),
@@ -102,6 +102,12 @@ internal static class RolloutRoutes
             T result = await operation(progress, cancellationToken);
             return last with { Result = result };
         });
+    }
+
+    private static IAsyncEnumerable<Deployment> ListVersionsAsync(ApiRequest request)
+    {
+        int after = (int)(request.Number(Page.After, 0, int.MaxValue) ?? 0);
+        return HandleOf(request).ReadVersionsAsync(after, request.Cancellation);
     }
 
     private static async Task PlanRollbackAsync(ApiRequest request)

@@ -41,12 +41,17 @@ internal static class DeploymentsPage
         DeploymentHandle deployment = visit.Client.GetDeploymentHandle(visit.Name);
         Task<SummaryView> counting = SummaryView.ReadAsync(visit, visit.Name);
         RolloutStatus status = await deployment.GetStatusAsync(visit.Cancellation);
-        IReadOnlyList<Deployment> versions = await deployment.ListVersionsAsync(visit.Cancellation);
+        IReadOnlyList<Deployment> versions = await deployment.ListLatestVersionsAsync(
+            ShownVersions,
+            visit.Cancellation
+        );
         Deployment current = status.Current;
         int shown = visit.Count("version") ?? status.Current.Version;
         DeploymentInterface code = await deployment.GetInterfaceAsync(shown, visit.Cancellation);
         IReadOnlyList<PythonModule> modules = await deployment.GetModulesAsync(shown, visit.Cancellation);
-        IReadOnlyList<PythonModule>? earlier = versions.Any(version => version.Version == shown - 1)
+        Deployment? opened = await deployment.FindVersionAsync(shown, visit.Cancellation);
+        Deployment? previous = await deployment.FindVersionAsync(shown - 1, visit.Cancellation);
+        IReadOnlyList<PythonModule>? earlier = previous is not null
             ? await deployment.GetModulesAsync(shown - 1, visit.Cancellation)
             : null;
         SummaryView summary = await counting;
@@ -56,7 +61,7 @@ internal static class DeploymentsPage
                 <li><span class="grow"><a href="{visit.Link("program", ("name", one.Program))}">{one.Program}</a>
                   <pre class="error">{visit.Wording.Of(one.Reason)}</pre></span></li>
                 """);
-        Html history = Each(versions.Reverse().Take(ShownVersions), one => VersionRow(visit, one, status, shown));
+        Html history = Each(versions.Reverse(), one => VersionRow(visit, one, status, shown));
         Html rejected = rejections.IsEmpty
             ? None
             : Card("Instances that rejected the upgrade", $"""<ul class="list">{rejections}</ul>""");
@@ -69,7 +74,7 @@ internal static class DeploymentsPage
             <div id="result" data-keep aria-live="polite"></div>
             <div class="totals">{summary.RenderStatuses()}</div>
             <div class="columns">
-            <div><div>{Warnings(visit, versions.FirstOrDefault(one => one.Version == shown))}</div>
+            <div><div>{Warnings(visit, opened)}</div>
             {sources.Render()}</div>
             <div>{Card("Versions", $"""<ol class="list">{history}</ol>{LagNote(status)}""")}
             <div>{rejected}</div>

@@ -185,8 +185,7 @@ internal static class FailuresPage
             return None;
         int version = group.Versions[^1];
         DeploymentHandle deployment = visit.Client.GetDeploymentHandle(group.Deployment);
-        IReadOnlyList<Deployment> kept = await deployment.ListVersionsAsync(visit.Cancellation);
-        if (kept.All(one => one.Version != version))
+        if (await deployment.FindVersionAsync(version, visit.Cancellation) is null)
             return None;
         IReadOnlyList<PythonModule> modules = await deployment.GetModulesAsync(version, visit.Cancellation);
         var source = new SourceLines(modules.FirstOrDefault(module => module.File == group.File)?.Text);

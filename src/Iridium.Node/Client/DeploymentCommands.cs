@@ -29,7 +29,7 @@ internal static partial class DeploymentCommands
         );
         Command versions = new ClientCommand("versions", "List a deployment's versions", [deployment], async session =>
             await session.PrintTableAsync(
-                (await session.Api.GetAsync<Deployment[]>($"{PathOf(session)}/versions")).Items<Deployment>(),
+                session.ListAsync<Deployment>($"{PathOf(session)}/versions"),
                 "",
                 ("VERSION", VersionOf),
                 ("FILE", row => row.File),

@@ -137,6 +137,17 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
     public Task<IReadOnlyList<DeploymentRecord>> ListVersionsAsync(string tenant, string name) =>
         database.QueryAsync(SelectVersions(tenant, name), Read);
 
+    /// <summary>Reads one page of versions, the oldest first.</summary>
+    public Task<IReadOnlyList<DeploymentRecord>> ListVersionsAsync(string tenant, string name, int after, int limit) =>
+        database.QueryAsync(
+            $"{Select(tenant)} AND name = {name} AND version > {after} ORDER BY version LIMIT {limit}",
+            Read
+        );
+
+    /// <summary>Reads the latest versions, the newest first.</summary>
+    public Task<IReadOnlyList<DeploymentRecord>> ListLatestVersionsAsync(string tenant, string name, int limit) =>
+        database.QueryAsync($"{Select(tenant)} AND name = {name} ORDER BY version DESC LIMIT {limit}", Read);
+
     /// <summary>
     /// Returns the versions that programs which have not ended are on, in ascending order, without counting the
     /// programs.

@@ -65,6 +65,27 @@ public sealed class ListRouteTests(TestApplication app) : IClassFixture<TestAppl
         (await app.SendAsync("GET /usage?since=7d&interval=30m")).Is(400);
     }
 
+    [Fact]
+    public async Task Versions_are_paged_in_the_order_of_their_numbers()
+    {
+        for (int version = 1; version <= 11; version++)
+            await app.Client.DeployAsync("many", new ProgramSource($"def get(): return {version}", "many.py"));
+
+        Assert.Equal(("3 4", "4"), await VersionsAsync("limit=2&after=2"));
+        Assert.Equal(("9 10", "10"), await VersionsAsync("limit=2&after=8"));
+        Assert.Equal(("10 11", ""), await VersionsAsync("limit=2&after=9"));
+        Assert.Equal(("", ""), await VersionsAsync("after=11"));
+        (await app.SendAsync("GET /deployments/many/versions?after=last")).Is(400);
+        (await app.SendAsync("GET /deployments/missing/versions")).Is(404);
+
+        async Task<(string Versions, string Next)> VersionsAsync(string query)
+        {
+            Reply page = (await app.SendAsync($"GET /deployments/many/versions?{query}")).Is(200);
+            IEnumerable<JsonElement> items = page.Json.GetProperty("items").EnumerateArray();
+            return (string.Join(' ', items.Select(one => one.GetProperty("version"))), page["next"]);
+        }
+    }
+
     private async Task<(string Ids, string Total, string Next)> PageAsync(string line)
     {
         Reply page = (await app.SendAsync(line)).Is(200);
