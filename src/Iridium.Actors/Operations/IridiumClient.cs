@@ -309,15 +309,20 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     }
 
     /// <summary>Opens the journal of a copy that has failed in a backtest of this tenant.</summary>
-    public async Task<IProgramHistory> OpenHistoryAsync(BacktestFailure failure, CancellationToken cancellationToken)
+    /// <returns>Null if its tenant, or a subject that has reached it, is no longer in the store.</returns>
+    public async Task<IProgramHistory?> OpenHistoryAsync(FailedCopy copy, CancellationToken cancellationToken)
     {
-        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        var queries = new BacktestQueries(store.Database, tenant);
+        long? tenantId = await queries.FindTenantAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        long logged = await queries.CountLoggedAsync(copy.Events).WaitAsync(cancellationToken).ConfigureAwait(false);
+        if ((copy.TenantId is not null && copy.TenantId != tenantId) || logged < copy.Events.Length)
+            return null;
         Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
-        var journal = (RecordedHistory)failure.History!;
         var history = new RemoteHistory(
             node,
             owner,
-            () => Task.FromResult(journal),
+            () => Task.FromResult(copy.Journal),
             Random.Shared.NextInt64(),
             reached: 0
         );

@@ -60,30 +60,36 @@ internal static class BacktestView
             return Problem("The run needs more time, or more reads, than a trial has.");
         return $"""
             <div class="backtest"><p class="muted">{trial.Input}</p>{Timeline(visit, steps, first.At)}
-            <div class="row">{Each(trial.Result.Failures, failure => DebugLink(visit, failure))}</div></div>
+            <div class="row">{Each(DebugLinks(visit, trial.Result), link => link)}</div></div>
             """;
     }
 
-    private static Html Failures(Visit visit, Backtest backtest) => Each(backtest.Failures, failure =>
+    private static Html Failures(Visit visit, Backtest backtest) =>
+        Each(backtest.Failures.Zip(DebugLinks(visit, backtest)), pair =>
         {
+            (BacktestFailure failure, Html debug) = pair;
             string error = $"{failure.Location}  {visit.Wording.Of(failure.Error)}".TrimStart();
             Html excuse = When(
                 failure.Excuse is not null,
                 Muted($"This does not stop the deploy: {visit.Wording.OfService(failure.Excuse)}.")
             );
-            Html debug = DebugLink(visit, failure);
             return PlanView.Row(
                 Badge(failure.Runs == 1 ? "Fails" : $"{failure.Runs} fail", failure.Excuse is null ? "bad" : "warn"),
                 $"""<code>{failure.Subject}</code> {debug}<pre class="error">{error}</pre>{excuse}"""
             );
         });
 
+    /// <summary>Returns one for each failure, which is empty if the debugger cannot open it.</summary>
+    private static IEnumerable<Html> DebugLinks(Visit visit, Backtest backtest) =>
+        visit.Site.Has("debug")
+            ? visit.Site.FailedCopies.Keep(visit.Caller.Tenant, backtest).Select(key => DebugLink(visit, key))
+            : backtest.Failures.Select(_ => None);
+
     /// <summary>The link opens a new tab, so that the draft stays in view.</summary>
-    private static Html DebugLink(Visit visit, BacktestFailure failure)
+    private static Html DebugLink(Visit visit, string? key)
     {
-        if (failure.History is null || !visit.Site.Has("debug"))
+        if (key is null)
             return None;
-        string key = visit.Site.FailedCopies.Keep(visit.Caller.Tenant, failure);
         string link = visit.Link("debug", ("copy", key), ("do", "failure"));
         return $"""<a target="_blank" href="{link}">Debug</a>""";
     }

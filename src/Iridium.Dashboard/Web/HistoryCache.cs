@@ -17,7 +17,8 @@ internal sealed class HistoryCache
     /// <summary>Bounds how stale a history can be when the program's description shows no change.</summary>
     private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(10);
 
-    private readonly List<Entry> _entries = [];
+    private readonly Lock _gate = new();
+    private FairCache<Entry> _entries = NewCache();
     private ITimer? _expiry;
 
     private sealed record Entry(ProgramDescription Program, IProgramHistory History)
@@ -46,25 +47,12 @@ internal sealed class HistoryCache
         CancellationToken cancellationToken
     )
     {
-        Entry? entry;
-        lock (_entries)
-        {
-            entry = _entries.Find(one =>
-                one.Program.Id == program.Id
-                && one.Program.CreatedAt == program.CreatedAt
-                && (position < one.History.End || one.IsCurrent(program))
-            );
-            if (entry is not null)
-                _entries.Remove(entry);
-        }
+        Entry? entry = Take(program, position);
         entry ??= new Entry(program, await client.GetProgram(program.Id).OpenHistoryAsync(cancellationToken));
         T result = await Task.Run(() => use(entry.History), cancellationToken);
-        lock (_entries)
+        lock (_gate)
         {
-            _entries.RemoveAll(other => other.Program.Id == program.Id);
-            if (_entries.Count == MaxEntries)
-                _entries.RemoveAt(0);
-            _entries.Add(entry);
+            _entries.Set(program.Id.Tenant, KeyOf(program.Id), entry);
             _expiry ??= TimeProvider.System.CreateTimer(_ => Clear(), null, IdleTimeout, Timeout.InfiniteTimeSpan);
             _expiry.Change(IdleTimeout, Timeout.InfiniteTimeSpan);
         }
@@ -74,13 +62,30 @@ internal sealed class HistoryCache
     /// <summary>Drops a program's history after a change that the next page must show.</summary>
     public void Invalidate(ProgramId program)
     {
-        lock (_entries)
-            _entries.RemoveAll(entry => entry.Program.Id == program);
+        lock (_gate)
+            _entries.Remove(KeyOf(program));
+    }
+
+    private static FairCache<Entry> NewCache() => new(MaxEntries, sizeOf: _ => 1);
+
+    private static string KeyOf(ProgramId program) => $"{program.Tenant}/{program.Node}/{program.Name}";
+
+    private Entry? Take(ProgramDescription program, long? position)
+    {
+        lock (_gate)
+        {
+            if (_entries.Find(KeyOf(program.Id)) is not { } entry || entry.Program.CreatedAt != program.CreatedAt)
+                return null;
+            if (!(position < entry.History.End || entry.IsCurrent(program)))
+                return null;
+            _entries.Remove(KeyOf(program.Id));
+            return entry;
+        }
     }
 
     private void Clear()
     {
-        lock (_entries)
-            _entries.Clear();
+        lock (_gate)
+            _entries = NewCache();
     }
 }

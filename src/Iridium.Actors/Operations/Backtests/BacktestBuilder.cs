@@ -4,8 +4,7 @@ using Iridium.Runtime.Backtests;
 namespace Iridium.Actors.Operations;
 
 /// <summary>Sums up the outcomes of single subjects as one backtest. It is pure.</summary>
-/// <param name="toHistory">Adds the code to the journal of a failed copy.</param>
-internal sealed class BacktestBuilder(bool hasCurrent, Func<DraftFailure, RecordedHistory> toHistory)
+internal sealed class BacktestBuilder(bool hasCurrent)
 {
     /// <summary>Every subject is counted and named. These bound what a plan shows in detail.</summary>
     private const int MaxTimelines = 100,
@@ -66,7 +65,12 @@ internal sealed class BacktestBuilder(bool hasCurrent, Func<DraftFailure, Record
     /// <param name="lacksEvents">
     /// Whether a subject that ran in a group of some size may have missed events of others. It is then inconclusive.
     /// </param>
-    public Backtest Build(IEnumerable<string> wanted, Func<string, int, bool> lacksEvents)
+    /// <param name="toCopy">Completes the journal of a subject's failure for the debugger.</param>
+    public Backtest Build(
+        IEnumerable<string> wanted,
+        Func<string, int, bool> lacksEvents,
+        Func<string, DraftFailure, FailedCopy> toCopy
+    )
     {
         string[] names = [.. wanted.Distinct()];
         Entry[] entries =
@@ -83,7 +87,7 @@ internal sealed class BacktestBuilder(bool hasCurrent, Func<DraftFailure, Record
             let isDoubtful = found is { Excuse: null, IsPlain: false } && lacksEvents(entry.Subject, entry.Company)
             let failure = isDoubtful ? found with { Excuse = Excuse.IncompleteHistory } : found
             group (entry.Subject, failure) by KindOf(failure) into same
-            select Describe([.. same]) into described
+            select Describe([.. same], toCopy) into described
             orderby described.Excuse is not null, described.Runs descending
             select described,
         ];
@@ -139,7 +143,10 @@ internal sealed class BacktestBuilder(bool hasCurrent, Func<DraftFailure, Record
                 .ToImmutableSortedDictionary(StringComparer.Ordinal),
         };
 
-    private BacktestFailure Describe((string Subject, DraftFailure Failure)[] same)
+    private static BacktestFailure Describe(
+        (string Subject, DraftFailure Failure)[] same,
+        Func<string, DraftFailure, FailedCopy> toCopy
+    )
     {
         (string subject, DraftFailure first) = same.FirstOrDefault(one => one.Failure.History is not null, same[0]);
         string? excuse = first.Excuse switch
@@ -155,7 +162,7 @@ internal sealed class BacktestBuilder(bool hasCurrent, Func<DraftFailure, Record
         };
         return new(first.Location, first.Error, subject, same.Sum(one => (long)one.Failure.Runs), excuse)
         {
-            History = first.History is null ? null : toHistory(first),
+            History = first.History is null ? null : toCopy(subject, first),
         };
     }
 }

@@ -69,9 +69,7 @@ internal sealed class Backtester : IDisposable
         _copies = new TenantCopies(tenant, context, _stop.Token) { DefersUsage = true };
         _queries = new BacktestQueries(store.Database, tenant);
         _answers = new RecordedAnswers(_deployment, node, store, _copies);
-        _result = new BacktestBuilder(current is not null, failure =>
-            new(new ProgramId(tenant, failure.Program), [draft], failure.History!, node.RuntimeOptions)
-        );
+        _result = new BacktestBuilder(current is not null);
     }
 
     /// <summary>Whether neither the fuel nor the time of the whole backtest is limited.</summary>
@@ -90,10 +88,14 @@ internal sealed class Backtester : IDisposable
     public async Task<Backtest> RunAsync(BacktestLog log, DateTimeOffset now)
     {
         BacktestSettings settings = await SettingsAsync(now).ConfigureAwait(false);
+        long? tenantId = await _queries.FindTenantAsync().WaitAsync(_cancellation).ConfigureAwait(false);
         await WithinBudgetAsync(RunAllAsync).ConfigureAwait(false);
         bool isPartial = _result.Count < log.Subjects.Length;
-        Backtest result = _result.Build(log.Subjects.Concat(_dependent), (subject, company) =>
-            _dependent.Contains(subject) && (isPartial || _links.GroupOf(subject).Count > company)
+        Backtest result = _result.Build(
+            log.Subjects.Concat(_dependent),
+            (subject, company) =>
+                _dependent.Contains(subject) && (isPartial || _links.GroupOf(subject).Count > company),
+            (subject, failure) => CopyOf(subject, failure, log, tenantId)
         );
         return result with { LacksOlderEvents = log.IsCut };
 
@@ -109,6 +111,7 @@ internal sealed class Backtester : IDisposable
     public async Task<Backtest> RunOneAsync(PastEvent only, BacktestLog log, DateTimeOffset end)
     {
         BacktestSettings settings = await SettingsAsync(end).ConfigureAwait(false) with { IsSingleEvent = true };
+        long? tenantId = await _queries.FindTenantAsync().WaitAsync(_cancellation).ConfigureAwait(false);
         await WithinBudgetAsync(async () =>
             {
                 SubjectHistory subject = (await LoadAsync(settings, log.Subjects, log).ConfigureAwait(false))[0];
@@ -119,7 +122,11 @@ internal sealed class Backtester : IDisposable
                     .ConfigureAwait(false);
             })
             .ConfigureAwait(false);
-        return _result.Build(log.Subjects, (_, _) => false);
+        return _result.Build(
+            log.Subjects,
+            (_, _) => false,
+            (subject, failure) => CopyOf(subject, failure, log, tenantId)
+        );
     }
 
     public void Dispose()
@@ -149,6 +156,19 @@ internal sealed class Backtester : IDisposable
         }
         if (batch.Count > 0)
             yield return [.. batch];
+    }
+
+    private FailedCopy CopyOf(string subject, DraftFailure failure, BacktestLog log, long? tenantId)
+    {
+        var program = new ProgramId(_deployment.Tenant, failure.Program);
+        var journal = new RecordedHistory(program, [_draft], failure.History!, _node.RuntimeOptions);
+        // An erasure removes all events of a subject, so one stands for them. The latest is the last to expire.
+        IEnumerable<long> events =
+            from linked in _links.GroupOf(subject)
+            from logged in log.Events[linked]
+            group logged.Number by logged.Header.Subject into numbers
+            select numbers.Max();
+        return new FailedCopy(journal, tenantId, [.. events]);
     }
 
     private async Task<BacktestSettings> SettingsAsync(DateTimeOffset end)

@@ -28,6 +28,18 @@ internal sealed class BacktestQueries(SqlDatabase database, string tenant)
             row => (row.Long("number"), StoredEvent.Parser.ParseFrom(row.Bytes("data")))
         );
 
+    /// <summary>Returns the tenant's id, which no later tenant of its name gets; null if it has none.</summary>
+    public Task<long?> FindTenantAsync() => database.FindAsync<long?>($"SELECT {TenantTable.IdOf(tenant)} AS id");
+
+    /// <summary>Counts those of some events that have been neither erased nor removed.</summary>
+    public Task<long> CountLoggedAsync(long[] numbers) =>
+        database.FindAsync<long>(
+            $"""
+            SELECT COUNT(*) FROM iridium_event
+            WHERE tenant = {TenantTable.IdOf(tenant)} AND number IN {numbers} AND id IS NOT NULL
+            """
+        );
+
     /// <summary>Lists a deployment's runs of some events, in the order in which they were queued.</summary>
     public async Task<RunOfEvent[]> ListRunsAsync(string deployment, long[] events)
     {

@@ -69,7 +69,8 @@ public sealed class BacktestTests : IAsyncLifetime
         Backtest backtest = rejected.Plan!.Backtest!;
         Assert.Equal((2, 3, 1), (backtest.NewlyFailingRuns, backtest.Draft.Failed, backtest.Current!.Failed));
         Assert.Contains("rules.py:7  AttributeError", rejected.Message);
-        IProgramHistory history = await _app.Client.OpenHistoryAsync(backtest.Failures[0], CancellationToken.None);
+        var copy = (FailedCopy)backtest.Failures[0].History!;
+        IProgramHistory history = (await _app.Client.OpenHistoryAsync(copy, CancellationToken.None))!;
         history.GoTo(history.GetTimeline().First(entry => entry.Failure is not null));
         Assert.Contains(history.GetVariables(frame: 0).Variables, one => one is { Name: "total", Value: "7" });
         Assert.Equal(2, (await _app.DeployAsync(draft, new DeployOptions { AllowFailures = true })).Version);
