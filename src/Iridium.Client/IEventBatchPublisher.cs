@@ -4,7 +4,9 @@ namespace Iridium.Actors;
 internal interface IEventBatchPublisher
 {
     /// <summary>Publishes events in their order. It throws for the first that fails, and none overtakes that.</summary>
-    /// <param name="receipts">An empty list, which gets a receipt for each event before that one.</param>
+    /// <param name="receipts">
+    /// An empty list, which gets the receipts in that order. After a failure, further events may have been published.
+    /// </param>
     Task PublishAllAsync(
         IReadOnlyList<IridiumEvent> events,
         List<EventReceipt> receipts,

@@ -189,7 +189,7 @@ internal sealed partial class OutboxRelay(
         catch (Exception failure) when (failure is not (StoreUnavailableException or OperationCanceledException))
         {
             // The row is tried again alone, which finds out whether the fault is its own.
-            pass.UsesBatches = failure is QuotaExceededException { RetryAfter: not null };
+            pass.UsesBatches = failure is QuotaExceededException { RetryAfter: not null } && receipts.Count > 0;
         }
         finally
         {

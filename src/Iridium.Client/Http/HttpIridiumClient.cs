@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Runtime.CompilerServices;
+using System.Text;
 using System.Text.Json;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
@@ -8,7 +9,7 @@ using Iridium.Palladium.Exchange;
 namespace Iridium.Client.Http;
 
 /// <summary>Expresses the operations of <see cref="IIridiumClient"/> as requests to the HTTP API.</summary>
-internal sealed class HttpIridiumClient : IIridiumClient
+internal sealed class HttpIridiumClient : IIridiumClient, IEventBatchPublisher
 {
     private readonly ApiConnection _api;
 
@@ -49,6 +50,29 @@ internal sealed class HttpIridiumClient : IIridiumClient
     {
         var operation = new ApiOperation(Tenant, HttpMethod.Post, _ => "/events", EventBody.Of(published));
         return (await _api.SendAsync<EventReceipt>(operation, cancellationToken).ConfigureAwait(false)).Value;
+    }
+
+    /// <remarks>
+    /// It makes one attempt. At a rate limit, each further one would spend the permits on the events that are stored.
+    /// </remarks>
+    public async Task PublishAllAsync(
+        IReadOnlyList<IridiumEvent> events,
+        List<EventReceipt> receipts,
+        CancellationToken cancellationToken
+    )
+    {
+        using var batch = new StringContent(
+            JsonSerializer.Serialize(events.Select(EventBody.Of), ClientJson.Options),
+            Encoding.UTF8,
+            "application/cloudevents-batch+json"
+        );
+        var operation = new ApiOperation(Tenant, HttpMethod.Post, _ => "/events", batch)
+        {
+            Timeout = TimeSpan.Zero,
+            IsPrompt = false,
+        };
+        var received = await _api.SendAsync<EventReceipt[]>(operation, cancellationToken).ConfigureAwait(false);
+        receipts.AddRange(received.Value);
     }
 
     public async Task<T> GetResultAsync<T>(CallId id, CancellationToken cancellationToken = default)

@@ -12,7 +12,7 @@ namespace Iridium.EntityFrameworkCore.Tests;
 /// <summary>Relays in real processes, which are web tiers with only the HTTP client.</summary>
 public sealed class RelayProcessTests
 {
-    private const int Events = 600;
+    private const int Events = 1000;
 
     [Fact]
     [Trait("Category", "Long")]
@@ -41,10 +41,12 @@ public sealed class RelayProcessTests
 
         // The first kill comes before any deletion, so rows that are published remain for the successors.
         await KillAfterAsync(1);
-        Assert.InRange(database.CountRows(), 1, Events);
-        await Task.WhenAll(KillAfterAsync(37), KillAfterAsync(130));
-        await Task.WhenAll(KillAfterAsync(90), KillAfterAsync(20));
-        using Process last = Start();
+        Assert.Equal(Events, database.CountRows());
+        await node.Services.GetRequiredService<IridiumTestClock>().AdvanceAsync(TimeSpan.Zero);
+        Assert.Equal(100, await acme.GetProgram("rules").QueryAsync<int>("len(seen)"));
+        await Task.WhenAll(KillAfterAsync(2), KillAfterAsync(4));
+        await Task.WhenAll(KillAfterAsync(3), KillAfterAsync(1));
+        using Process last = Start(int.MaxValue);
         using var patience = new CancellationTokenSource(Shop.Patience);
         while (await last.StandardOutput.ReadLineAsync(patience.Token) is { } line && !line.Contains($":{Events - 1},"))
             continue;
@@ -54,19 +56,22 @@ public sealed class RelayProcessTests
         Assert.Equal(Enumerable.Range(0, Events), await acme.GetProgram("rules").QueryAsync<int[]>("seen"));
         await node.StopAsync();
 
-        Process Start() =>
+        Process Start(int requests) =>
             Process.Start(
-                new ProcessStartInfo("dotnet", [GetType().Assembly.Location, database.Location, node.Urls.Single()])
+                new ProcessStartInfo(
+                    "dotnet",
+                    [GetType().Assembly.Location, database.Location, node.Urls.Single(), $"{requests}"]
+                )
                 {
                     RedirectStandardInput = true,
                     RedirectStandardOutput = true,
                 }
             )!;
 
-        async Task KillAfterAsync(int events)
+        async Task KillAfterAsync(int requests)
         {
-            using Process relay = Start();
-            for (int count = 0; count < events; count++)
+            using Process relay = Start(requests);
+            for (int count = 0; count < requests; count++)
                 Assert.NotNull(await relay.StandardOutput.ReadLineAsync().WaitAsync(Shop.Patience));
             relay.Kill();
             await relay.WaitForExitAsync();
