@@ -10,6 +10,14 @@ internal static class NativeWorker
 {
     private const string FileName = "iridium-worker";
 
+    /// <summary>The exit code after SIGKILL, which the kernel sends when the machine runs out of memory.</summary>
+    private const int KilledCode = 137;
+
+    // These are EAGAIN, ENOMEM and EMFILE of asm-generic/errno-base.h.
+    private const int TryAgain = 11;
+    private const int NoMemory = 12;
+    private const int TooManyFiles = 24;
+
     /// <summary>No worker starts during the trial, so it must end before a call's default timeout.</summary>
     private static readonly TimeSpan TrialTimeout = TimeSpan.FromSeconds(20);
 
@@ -48,6 +56,7 @@ internal static class NativeWorker
 
     /// <summary>Runs a worker without requests. The system's C library may be older than the one it needs.</summary>
     /// <returns>Why it cannot be used; null if it can.</returns>
+    /// <exception cref="IOException">The machine lacks memory or processes, which says nothing about it.</exception>
     public static string? FindProblem(ProcessStartInfo start)
     {
         start.ArgumentList.Add("--build");
@@ -57,10 +66,18 @@ internal static class NativeWorker
             using Process trial = Process.Start(start)!;
             trial.StandardInput.Close();
             if (!trial.WaitForExit(TrialTimeout))
+            {
                 trial.Kill();
+                return $"It did not end within {TrialTimeout.TotalSeconds} s.";
+            }
+            if (trial.ExitCode == KilledCode)
+                throw new IOException("the trial of the native worker was killed");
             string errors = trial.StandardError.ReadToEnd().Trim();
-            trial.WaitForExit();
             return trial.ExitCode == 0 ? null : $"It exited with code {trial.ExitCode}. {errors}";
+        }
+        catch (Win32Exception failure) when (failure.NativeErrorCode is TryAgain or NoMemory or TooManyFiles)
+        {
+            throw new IOException(failure.Message, failure);
         }
         catch (Win32Exception failure)
         {

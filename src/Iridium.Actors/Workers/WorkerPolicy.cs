@@ -43,8 +43,8 @@ internal class WorkerState
 
 /// <summary>Decides which workers start, and which are evicted to make room. It has no I/O, clock or threads.</summary>
 /// <remarks>
-/// Workers start in the order in which they were needed. A process counts toward the limits until it has ended. A
-/// worker is evicted only when it is idle, or has had a whole turn.
+/// Workers get room in the order in which they were needed, and those of one kind start in that order. A process counts
+/// toward the limits until it has ended. A worker is evicted only when it is idle, or has had a whole turn.
 /// </remarks>
 /// <param name="maxBytes">The real memory that all workers together may use.</param>
 /// <param name="maxStarts">How many managed workers may be starting at once.</param>
@@ -72,8 +72,8 @@ internal sealed class WorkerPolicy(int maxWorkers, long maxBytes, int maxStarts)
     public const long MinNativeBytes = 16 << 20;
 
     /// <summary>
-    /// How many native starts count as one managed start. They take little CPU time, but on a busy machine each waits
-    /// long for its share of a core, so one per core would not keep up with the queue (benchmark `automations`).
+    /// How many native workers may be starting for each managed one. They take little CPU time, but on a busy machine
+    /// each waits long for a core, so one per core would not keep up with the queue (benchmark `automations`).
     /// </summary>
     public const int NativeStarts = 4;
 
@@ -85,21 +85,20 @@ internal sealed class WorkerPolicy(int maxWorkers, long maxBytes, int maxStarts)
     public List<WorkerState> Decide(IReadOnlyList<WorkerState> workers, long now)
     {
         List<WorkerState> changed = [];
-        var queue = new Queue<WorkerState>(
-            workers.Where(one => one.Phase == WorkerPhase.Waiting && one.Since <= now).OrderBy(one => one.Since)
-        );
-        int capacity = maxStarts * NativeStarts;
-        capacity -= workers.Where(one => one.Phase == WorkerPhase.Starting || IsWarmingUp(one, now)).Sum(CostOf);
-        while (queue.Count > 0 && capacity >= CostOf(queue.Peek()) && HasRoom(workers, now))
+        List<WorkerState> queue =
+        [
+            .. workers.Where(one => one.Phase == WorkerPhase.Waiting && one.Since <= now).OrderBy(one => one.Since),
+        ];
+        while (FindStart(workers, queue, now) is { } start)
         {
-            capacity -= CostOf(queue.Peek());
-            Move(queue.Dequeue(), WorkerPhase.Starting);
+            queue.Remove(start);
+            Move(start, WorkerPhase.Starting);
         }
-        int starts = queue.Count > 0 ? capacity / CostOf(queue.Peek()) : 0;
+        int starts = queue.Count > 0 ? FreeStarts(workers, queue[0].IsNative, now) : 0;
         if (starts > 0 && NeedsExtra(workers, now))
         {
             // What a host function waits for was needed after that function began, so it is at the end of the queue.
-            WorkerState last = queue.Last();
+            WorkerState last = queue[^1];
             last.IsExtra = true;
             Move(last, WorkerPhase.Starting);
         }
@@ -126,8 +125,6 @@ internal sealed class WorkerPolicy(int maxWorkers, long maxBytes, int maxStarts)
     /// <summary>Returns whether one more process is within the limits.</summary>
     public bool HasRoom(IEnumerable<WorkerState> workers, long now) => Fits(Measure(workers, now), more: 1);
 
-    private static int CostOf(WorkerState start) => start.IsNative ? 1 : NativeStarts;
-
     private static bool IsIdle(WorkerState worker, long now) => now - worker.UsedAt >= IdleMilliseconds;
 
     private static bool HasLastedTurn(WorkerState worker, long now) => now - worker.Since >= TurnMilliseconds;
@@ -152,6 +149,26 @@ internal sealed class WorkerPolicy(int maxWorkers, long maxBytes, int maxStarts)
         workers.Any(one => IsStuck(one, now))
         && workers.Count(one => one.IsExtra) < MaxExtra
         && workers.All(one => !one.IsExtra || IsStuck(one, now));
+
+    /// <summary>Chooses the first worker whose kind may start, if that leaves room for those before it.</summary>
+    /// <remarks>
+    /// Each kind has its own bound, or a few tenants that need the JIT would hold up all cheap starts for seconds.
+    /// </remarks>
+    private WorkerState? FindStart(IReadOnlyList<WorkerState> workers, List<WorkerState> queue, long now)
+    {
+        if (queue.Count == 0)
+            return null;
+        bool mayStartNative = FreeStarts(workers, isNative: true, now) > 0;
+        bool mayStartManaged = FreeStarts(workers, isNative: false, now) > 0;
+        int index = queue.FindIndex(one => one.IsNative ? mayStartNative : mayStartManaged);
+        return index >= 0 && Fits(Measure(workers, now), more: index + 1) ? queue[index] : null;
+    }
+
+    private int FreeStarts(IReadOnlyList<WorkerState> workers, bool isNative, long now) =>
+        (isNative ? maxStarts * NativeStarts : maxStarts)
+        - workers.Count(one =>
+            one.IsNative == isNative && (one.Phase == WorkerPhase.Starting || IsWarmingUp(one, now))
+        );
 
     /// <summary>
     /// Chooses the least recently used worker, or of busy ones the oldest. When workers have outgrown the memory, those

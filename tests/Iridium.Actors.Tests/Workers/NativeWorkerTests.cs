@@ -105,6 +105,18 @@ public sealed class NativeWorkerTests : IDisposable
     }
 
     [NativeFact]
+    public async Task A_trial_that_the_kernel_kills_does_not_rule_the_native_worker_out()
+    {
+        await File.WriteAllTextAsync(_copy, "kill -9 $$");
+        using var launcher = new WorkerLauncher("") { NativePath = _copy };
+        launcher.Starting = start => start.FileName = "/bin/sh";
+
+        await Assert.ThrowsAsync<IOException>(() => launcher.StartAsync(Settings));
+
+        Assert.Equal(_copy, launcher.NativePath);
+    }
+
+    [NativeFact]
     public async Task A_native_worker_refuses_a_node_of_another_build()
     {
         var start = new ProcessStartInfo(NativeWorker.Find()!, ["--build", "other"]) { RedirectStandardError = true };

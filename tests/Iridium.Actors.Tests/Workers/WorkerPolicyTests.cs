@@ -76,12 +76,19 @@ public sealed class WorkerPolicyTests
         Assert.Equal([next], policy.Decide([.. fresh, next], now: 1));
     }
 
-    [Theory, InlineData("nnnnnnnnn", 8), InlineData("mnnnnn", 5), InlineData("mnmn", 2)]
-    public void Several_native_starts_count_as_one_managed_start_and_do_not_pass_it(string kinds, int starts)
+    /// <param name="kinds">The queue, with <c>n</c> for a native worker and <c>m</c> for a managed one.</param>
+    /// <param name="started">The same, with capitals for those that start.</param>
+    [Theory]
+    [InlineData("nnnnnnnnn", 256, "NNNNNNNNn")]
+    [InlineData("mmmnmn", 256, "MMmNmN")]
+    [InlineData("mmmnn", 4, "MMmNn")]
+    public void A_native_start_passes_managed_ones_and_leaves_room_for_them(string kinds, int room, string started)
     {
         WorkerState[] queue = [.. kinds.Select(kind => new WorkerState { IsNative = kind == 'n' })];
 
-        Assert.Equal(queue[..starts], new WorkerPolicy(256, 1 << 30, maxStarts: 2).Decide(queue, now: 1));
+        new WorkerPolicy(room, 1 << 30, maxStarts: 2).Decide(queue, now: 1);
+
+        Assert.Equal(started.Select(char.IsUpper), queue.Select(one => one.Phase == WorkerPhase.Starting));
     }
 
     [Fact]
