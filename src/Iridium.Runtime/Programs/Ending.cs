@@ -61,8 +61,8 @@ internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
     public bool WasRequestedBy(Guid cause) => _causes.Contains(Causation.ToBytes(cause));
 
     /// <summary>Handles <c>end(me())</c>.</summary>
-    /// <param name="caller">The call whose code is running; null for a background task.</param>
-    public void Begin(RuntimeMachine machine, bool freesName, Call? caller)
+    /// <param name="publishedAt">The Unix millisecond of the event for which the code runs; 0 if there is none.</param>
+    public void Begin(RuntimeMachine machine, bool freesName, long publishedAt)
     {
         bool isFirst = _state is null;
         _state ??= new EndingState
@@ -75,7 +75,7 @@ internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
             IsUndoable = true,
         };
         _state.FreesName |= freesName;
-        if (isFirst && caller is { Event.PublishedAt: > 0 and var publishedAt })
+        if (isFirst && publishedAt > 0)
             (_state.EventAt, _state.HostCallsBefore) = (clock.EndOfMillisecond(publishedAt), machine.HostCallsBefore);
     }
 

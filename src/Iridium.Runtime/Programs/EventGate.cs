@@ -296,8 +296,21 @@ internal sealed class EventGate(
 
     public void Accept(Call call) => Close(call.Event?.ClosedFailures ?? 0);
 
+    /// <summary>
+    /// When the event was published, in Unix milliseconds, whose handler or a task that it has woken has had the latest
+    /// turn; 0 if another input has caused that turn.
+    /// </summary>
+    public long UnsettledAt => _state.UnsettledAt;
+
+    /// <summary>When the program last ran. For code that waits, that is the start of its wait.</summary>
+    public long ActiveAt => _state.ActiveAt;
+
+    /// <summary>Notes that the following turns are no longer caused by the latest event.</summary>
+    public void Settle() => _state.UnsettledAt = 0;
+
     public void Begin(Call call)
     {
+        _state.UnsettledAt = Math.Max(0, call.Event?.PublishedAt ?? 0);
         if (call.Event is not null)
             (_state.HasStarted, _state.Depth) = (true, call.Depth);
     }
@@ -360,6 +373,7 @@ internal sealed class EventGate(
     {
         (_state.Failure, _state.HasStarted) = (0, false);
         _state.ClearSleptAfter();
+        Settle();
     }
 
     public void Save(ProgramSnapshot snapshot) =>

@@ -69,6 +69,10 @@ internal sealed class HostCallBroker(
     /// <summary>Whether the blocked code waits only for time or for <see cref="Operations"/>.</summary>
     public bool IsSleeping => Pending is { Deadline: > 0, Message: 0 } or { AwaitsOperation: true };
 
+    /// <summary>Whether the blocked code sleeps, waits in the event loop, or waits for a pending call.</summary>
+    /// <remarks>Any other call only takes time, as computing does, also between its attempts.</remarks>
+    public bool IsWaiting => Request is HostCallRequest.Sleep or LoopRequest.Wait || Pending is { Deferred: > 0 };
+
     /// <summary>Whether a host function, or an operation on another program, is in flight.</summary>
     public bool IsCallingHost => Pending is { Deadline: 0, Message: 0, AwaitsOperation: false };
 
@@ -102,6 +106,8 @@ internal sealed class HostCallBroker(
             Events.Keep(duration);
         if (request is HostCallRequest.Sleep { Duration: var length })
             Events.NoteSleep(machine, length);
+        if (request is HostCallRequest.Sleep or LoopRequest.Wait)
+            Events.NoteActivity();
         HostResultData? result = request switch
         {
             _ when Cells?.Admit(machine, request) is { } denial => denial,
@@ -584,7 +590,8 @@ internal sealed class HostCallBroker(
 
     private HostResultData EndSelf(RuntimeMachine machine, HostCallRequest.End end)
     {
-        Ending.Begin(machine, end.FreesName, inbox.RunningCall(machine));
+        long publishedAt = inbox.RunningCall(machine)?.Event?.PublishedAt ?? Events.UnsettledAt;
+        Ending.Begin(machine, end.FreesName, publishedAt);
         return HostResultData.None;
     }
 

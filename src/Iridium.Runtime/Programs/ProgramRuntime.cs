@@ -273,20 +273,31 @@ internal sealed class ProgramRuntime
         NextScheduled is { } timer && timer.Due <= Journal.Clock.TimerTime && !IsHeld(timer) ? timer : null;
 
     /// <remarks>
-    /// The handler of an earlier event can end the instance, which voids the timer. A message to another program cannot
-    /// be taken back, so it must not leave while that handler computes, or waits for the delivery of a send.
+    /// The handler of an earlier event, or a task that it wakes, can cancel the timer or end the instance. A message to
+    /// another program cannot be taken back, so it must not leave before that code has reached its next wait. The code
+    /// can be blocked until a timer fires that it has set itself.
     /// </remarks>
     private bool WaitsForHandler(ScheduledCall timer)
     {
         if (timer.Program is "")
             return Host.Events.IsStartingSerial(Current);
-        bool isSending = Host is { Pending: not null, Request: HostCallRequest.Send };
-        bool isProceeding = Execution.CanRun || Execution.IsWaitingForCommit || isSending;
-        return isProceeding
-            && !Host.Ending.HasBegun
-            && Inbox.First is { Event.PublishedAt: > 0 and var publishedAt }
-            && timer.Due > Journal.Clock.EndOfMillisecond(publishedAt);
+        long publishedAt = UnsettledEventAt;
+        if (publishedAt <= 0 || Host.Ending.HasBegun || timer.Due <= Journal.Clock.EndOfMillisecond(publishedAt))
+            return false;
+        return Host.Pending is null || (!Host.IsWaiting && timer.SetBy <= Current.HostCallsBefore);
     }
+
+    /// <summary>The Unix millisecond of the event whose code is running or is about to; otherwise 0.</summary>
+    private long UnsettledEventAt =>
+        Host.Events.UnsettledAt > 0 && !Execution.HasEnded && (Current.IsRunning || Current.Loop.IsBusy)
+            ? Host.Events.UnsettledAt
+            : Inbox.First?.Event?.PublishedAt ?? 0;
+
+    /// <summary>Whether the next timer is a message that becomes due during a wait which keeps events out.</summary>
+    /// <remarks>That can be an approval which the message escalates. An overdue timer keeps its place.</remarks>
+    private bool IsMessageDueDuringWait =>
+        Host is { IsWaiting: true, Events.HoldsTimers: false, NextTimer: { Program: not "" } timer }
+        && timer.Due > Journal.Clock.EndOfMillisecond(Host.Events.ActiveAt);
 
     private bool IsHeld(ScheduledCall timer) => HoldsSchedules && timer.Recurrence is not null;
 
@@ -295,7 +306,8 @@ internal sealed class ProgramRuntime
         Host.Events.HoldsTimers && !Host.Ending.HasBegun ? null : Earliest(NextScheduled?.Due, Execution.LoopDeadline);
 
     /// <summary>An instance that is ending takes no more events, so its timers have none to wait for.</summary>
-    private DateTimeOffset? TimerLimit => Host.Ending.HasBegun ? null : Host.Events.TimerLimit;
+    private DateTimeOffset? TimerLimit =>
+        Host.Ending.HasBegun || IsMessageDueDuringWait ? null : Host.Events.TimerLimit;
 
     private long? NextDeadline => Earliest(NextTimer, Deadlocks.NextProbe, NextDeadlineWithoutTimers);
 

@@ -400,6 +400,10 @@ internal sealed class RuntimeCallRunner(
                 host.Causation.BeginLoopTimer(current, current.Loop.NextTimer!.Value);
                 break;
         }
+        // A task that never waits has used up its streak, and must not hold the timers for ever.
+        bool isInput = step is LoopStep.Fire or LoopStep.Deliver or LoopStep.Cancel or LoopStep.CancelAll;
+        if (isInput || (step == LoopStep.Run && Driver.Streak == 0))
+            host.Events.Settle();
         // The end of a step is not in the journal, so each activation would take it for new activity.
         host.Events.NoteActivity();
         current.Begin(step, argument);

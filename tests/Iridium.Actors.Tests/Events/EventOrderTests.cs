@@ -161,6 +161,79 @@ public sealed class EventOrderTests : EventTest
         await NotesAsync("bye");
     }
 
+    [Theory]
+    [InlineData("def", "wait(); leave(); end(me())")]
+    [InlineData("def", "instance('app', 'other').block(); timer.cancel(); leave()")]
+    [InlineData("async def", "wait(); timer.cancel(); leave()")]
+    [InlineData("def", "paid.append(1)")]
+    public async Task An_overdue_message_waits_while_an_earlier_event_blocks_on_a_call(string form, string body)
+    {
+        string source = $"""
+            paid = []
+            def ring(): note('ring')
+            def block(): wait()
+            def bye(): note('bye')
+            def leave(): send(instance('app', 'other').bye)
+            def ping(): pass
+            async def thank():
+                await until(lambda: paid)
+                wait()
+                timer.cancel()
+                leave()
+            @on('set', per='subject')
+            def arm(event):
+                global timer
+                timer = send(instance('app', 'other').ring, after=3600)
+                asyncio.create_task(thank())
+            @on('pay', per='subject')
+            {form} pay(event):
+                note('paying'); {body}
+            """;
+        FakeTimeProvider time = await RestartWithClockAsync();
+        await DeployAsync("app", source);
+        await PublishAsync("set");
+        await Until(() => Runs("succeeded") == 1);
+        time.Advance(TimeSpan.FromSeconds(3595));
+        await PublishAsync("pay");
+        await NotesAsync("paying");
+        time.Advance(TimeSpan.FromSeconds(10));
+
+        // The next activation knows only from the store that the handler has yet to reach a wait.
+        await Host.DisposeAsync();
+        await StartNodeAsync(faults: null, time);
+        await Client.GetProgram("app").SendAsync("ping", []);
+        Released.SetResult();
+
+        await Until(() => Notes.Contains("bye"));
+        Assert.DoesNotContain("ring", Notes);
+    }
+
+    [Theory]
+    [InlineData("time.sleep(86400)")]
+    [InlineData("asyncio.run(asyncio.sleep(86400))")]
+    public async Task A_message_does_not_wait_for_a_handler_that_sleeps_or_for_the_event_behind_it(string sleep)
+    {
+        string source = $"""
+            import time
+            def ring(): note('ring')
+            @on('go', per='subject')
+            def go(event):
+                send(instance('app', 'other').ring, after=3600)
+                note('sleeping')
+                {sleep}
+            """;
+        FakeTimeProvider time = await RestartWithClockAsync();
+        await DeployAsync("app", source);
+        await PublishAsync("go");
+        await NotesAsync("sleeping");
+        await PublishAsync("go");
+        await ReasonAsync("go() is running");
+
+        time.Advance(TimeSpan.FromHours(2));
+
+        await NotesAsync("ring");
+    }
+
     [Fact]
     public async Task A_timer_does_not_pass_the_backlog_of_a_serial_handler_that_blocks()
     {
