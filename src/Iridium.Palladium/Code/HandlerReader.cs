@@ -101,6 +101,18 @@ internal sealed class HandlerReader(SourceModule module, ImmutableArray<Setting>
         return events.Length == 0 ? null : events;
     }
 
+    /// <summary>Returns the signatures of all events that a stub declares. Tests have no host to ask.</summary>
+    public static string? FormatEvents(PythonModule? stub)
+    {
+        string events = Linkage.HostSignatures.FormatMethods(
+            from line in stub?.Text.Split('\n') ?? []
+            where line.StartsWith(HostModule.EventContractStart, StringComparison.Ordinal)
+            let parts = line[HostModule.EventContractStart.Length..].TrimEnd().Split(' ', 2)
+            select (Linkage.HostSignatures.EventPrefix + parts[0], Linkage.HostSignatures.EventStart + parts[^1])
+        );
+        return events.Length == 0 ? null : events;
+    }
+
     private static List<(Handler Handler, Span Span)> Read(SourceModule module) => new HandlerReader(module).Read();
 
     private List<(Handler Handler, Span Span)> Read()

@@ -21,6 +21,9 @@ internal static class HostModule
     /// <summary>Starts a comment that has a function's name and contract, which editors need not know.</summary>
     public const string ContractStart = "# contract: ";
 
+    /// <summary>Starts such a comment for a type of events.</summary>
+    public const string EventContractStart = ContractStart + "@";
+
     /// <summary>
     /// The functions of <see cref="HostCallModule"/>. Their aliases cannot collide with a host function's name or
     /// parameters.

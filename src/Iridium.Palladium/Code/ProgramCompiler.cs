@@ -117,7 +117,9 @@ internal sealed class ProgramCompiler(Func<string, PythonModule?> find, ProgramF
         ImmutableArray<SourceError> errors = Errors();
         if (!errors.IsEmpty)
             return new Compilation(null, errors, warnings) { Connections = [.. _connections] };
-        main.Signatures = HandlerReader.FormatEvents(main, host);
+        main.Signatures = tests is null
+            ? HandlerReader.FormatEvents(main, host)
+            : HandlerReader.FormatEvents(FindEvents());
         byte[] image = Write(explainsAsserts: tests is not null);
         if (image.Length > Vm.Isa.Limits.MaxImageBytes)
             throw new ProgramTooLargeException(

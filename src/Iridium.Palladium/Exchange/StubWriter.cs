@@ -75,10 +75,12 @@ internal static class StubWriter
             if (function.ContractFor(writer).Text is { Length: < DeclaredParameter.MaxSignatureLength / 2 } contract)
                 text.Append(Code.HostModule.ContractStart).AppendJoin(' ', function.Name, contract).Append('\n');
         }
-        // The compiler must not take a former name for a misspelled one.
+        // A test checks its events against these, and the compiler must not take a former name for a misspelled one.
         foreach ((string type, Type data) in events)
-            if (FunctionContract.OfEvent(data, writer) is { HasRenamedFields: true } renamed)
-                text.Append(Code.HostModule.ContractStart).AppendJoin(' ', $"@{type}", renamed.Text).Append('\n');
+        {
+            string contract = FunctionContract.OfEvent(data, writer).Text;
+            text.Append(Code.HostModule.EventContractStart).AppendJoin(' ', type, contract).Append('\n');
+        }
         return text.ToString();
     }
 

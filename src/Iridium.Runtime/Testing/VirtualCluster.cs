@@ -446,6 +446,7 @@ internal class VirtualCluster(
             Handlers = _origins.ContainsKey(name)
                 ? ""
                 : Handler.Format(Deployments.First(one => one.Name == module).Handlers),
+            Events = { ImageSummary.Of(image).Events.Select(declared => declared.Name) },
             Version = 1,
             OldestLevel = Compatibility.Level,
             Settings = { _settings.GetValueOrDefault(module, []).Select(StoredSetting.Of) },

@@ -490,11 +490,84 @@ public sealed class VirtualTimeTests
             """
         );
 
-    private static void AssertPass(int count, string source, string other = "")
-    {
-        PythonTests tests = PythonTests.Compile(source, find: name =>
-            name == "other" ? new PythonModule(other, "other.py") : Sample(name)
+    [Fact]
+    public void A_task_that_an_event_has_woken_voids_the_overdue_timers_when_it_ends_its_instance() =>
+        AssertPass(
+            1,
+            """
+            import other
+            from iridium import publish, testing
+            def test_pause():
+                seen = []
+                other.page = seen.append
+                publish("issued")
+                testing.set_state("other", "paused")
+                publish("paid")
+                testing.advance(600)
+                testing.set_state("other", "active")
+                assert seen == ["closed"]
+            """,
+            other: """
+            import asyncio
+            from iridium import end, me, on, send, until
+            paid = []
+            def page(text): pass
+            def remind(): page("reminder")
+            async def close():
+                await until(lambda: paid)
+                page("closed")
+                end(me())
+            @on("issued", per="subject")
+            def chase(event):
+                send(remind, after=60)
+                asyncio.create_task(close())
+            @on("paid", per="subject")
+            def pay(event): paid.append(event)
+            """
         );
+
+    [Fact]
+    public void A_handler_in_a_test_gets_the_declared_type_of_its_event()
+    {
+        var host = new HostFunctions();
+        host.AddEvent("billed", typeof(Billed));
+
+        AssertPass(
+            2,
+            """
+            import other
+            from datetime import date
+            from iridium import publish, testing
+            def test_default():
+                seen = []
+                other.page = seen.append
+                publish("billed", {"due": date(2031, 1, 1)})
+                assert seen == ["2031 EUR"]
+            def test_mismatch():
+                publish("billed", {"due": "2031-01-01"})
+                [failure] = testing.failures()
+                assert failure.type == "EventMismatch" and "event.data.due must be date" in failure.message
+            """,
+            other: """
+            from iridium import on
+            def page(text): pass
+            @on("billed")
+            def bill(event): page(f"{event.data.due.year} {event.data.currency}")
+            """,
+            host.EventStub
+        );
+    }
+
+    private sealed record Billed(DateOnly Due, string Currency = "EUR");
+
+    private static void AssertPass(int count, string source, string other = "", PythonModule? host = null)
+    {
+        PythonTests tests = PythonTests.Compile(source, find: name => name switch
+            {
+                "other" => new PythonModule(other, "other.py"),
+                "host" when host is not null => host,
+                _ => Sample(name),
+            });
         Assert.Empty(tests.Errors);
         TestOutcome[] outcomes = [.. tests.Run(host: PythonHost.Default.WithVirtualTime())];
         Assert.All(outcomes, outcome => Assert.True(outcome.HasPassed, outcome.Traceback ?? outcome.Message));
