@@ -172,15 +172,23 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         await store.Database.ReadAsync(read => PauseTable.RequireNoTransferAsync(read, tenant)).ConfigureAwait(false);
         var eraser = new SubjectEraser(store.Database, tenant, subject);
-        long count = 0;
-        for (bool hasMore = true; hasMore; )
-        {
-            (int events, hasMore) = await eraser.ErasePageAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
-            count += events;
-        }
+        long count = await ErasePagesAsync().ConfigureAwait(false);
+        if (await eraser.AwaitCreationsAsync().WaitAsync(cancellationToken).ConfigureAwait(false))
+            count += await ErasePagesAsync().ConfigureAwait(false);
         await eraser.PurgeAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
         await context.EvictAsync(tenant, new EvictDeleted(), cancellationToken).ConfigureAwait(false);
         return count;
+
+        async Task<long> ErasePagesAsync()
+        {
+            long erased = 0;
+            for (bool hasMore = true; hasMore; )
+            {
+                (int page, hasMore) = await eraser.ErasePageAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+                erased += page;
+            }
+            return erased;
+        }
     }
 
     public async Task<long> DiscardAsync(EventQuery query, CancellationToken cancellationToken)

@@ -75,6 +75,7 @@ internal static class RestoreMerge
 
         Replace(past.Outgoing, present.Outgoing);
         KeepPresent(past, present);
+        KeepHold(past, present);
         SkipUsedNumbers(past, present);
         past.Causation.Kept.Clear();
         past.DelayedCalls = present.DelayedCalls;
@@ -134,6 +135,17 @@ internal static class RestoreMerge
         T[] kept = [.. items];
         field.Clear();
         field.AddRange(kept);
+    }
+
+    /// <summary>A restore neither opens nor closes a failure, so a serial handler's holds events as before.</summary>
+    private static void KeepHold(ProgramSnapshot past, ProgramSnapshot present)
+    {
+        if (present.Events is not { } events)
+            return;
+        past.Events ??= new EventState();
+        past.Events.Failure = events.Failure;
+        past.Events.Handler = events.Handler;
+        past.Events.ClosedFailures = events.ClosedFailures;
     }
 
     /// <summary>

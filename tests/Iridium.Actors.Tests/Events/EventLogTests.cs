@@ -94,6 +94,41 @@ public sealed class EventLogTests : EventTest
         await NotesAsync("started");
     }
 
+    [PostgreSqlFact]
+    public async Task An_erasure_waits_for_a_creation_that_has_yet_to_commit()
+    {
+        await DeployAsync("app", "note('started')\n@on('go', per='subject')\ndef go(event): pass");
+        Database.Execute(
+            """
+            CREATE FUNCTION held() RETURNS trigger LANGUAGE plpgsql SET lock_timeout = 0 AS
+                'BEGIN PERFORM pg_advisory_xact_lock(57); RETURN NEW; END';
+            CREATE CONSTRAINT TRIGGER held AFTER INSERT ON iridium_program INITIALLY DEFERRED
+                FOR EACH ROW EXECUTE FUNCTION held()
+            """
+        );
+        Task erasure;
+        using (Database.Begin("SELECT pg_advisory_xact_lock(57)"))
+        {
+            await PublishAsync("go", subject: "lovelace");
+            await Until(() => CountWaiting() > 0);
+            erasure = Client.EraseSubjectAsync("lovelace");
+            await Until(() => erasure.IsCompleted || CountWaiting() > 1);
+
+            Assert.False(erasure.IsCompleted);
+        }
+
+        await erasure;
+        Assert.Empty(Database.Search("lovelace"));
+
+        long CountWaiting() =>
+            Database.Count(
+                $"""
+                pg_locks JOIN pg_stat_activity USING (pid)
+                WHERE NOT granted AND application_name = '{Database.Schema}'
+                """
+            );
+    }
+
     [Fact]
     public async Task Events_and_runs_are_found_by_each_filter()
     {

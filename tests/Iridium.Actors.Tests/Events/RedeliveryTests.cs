@@ -70,6 +70,25 @@ public sealed class RedeliveryTests : EventTest
     }
 
     [Fact]
+    public async Task A_serial_run_starts_anew_although_another_failure_of_its_instance_stays_open()
+    {
+        const string Broken = "def broken(): 1 / 0\n";
+        await DeployAsync("app", Broken + Handler("copy", PerSubject + ", serial=True", "1 / 0"));
+        await Client.GetProgram("app", "a").SendAsync("broken", []);
+        await RunsAsync(RunStatus.Failed, 1);
+        await PublishAllAsync("1");
+        await RunsAsync(RunStatus.Failed, 2);
+        await DeployAsync("app", Broken + Handler("copy", PerSubject + ", serial=True"));
+
+        Assert.Equal(1, await RedeliverAsync(All with { Again = true }));
+
+        await NotesAsync("1");
+        await PublishAllAsync("2");
+        await NotesAsync("2");
+        await RunsAsync(RunStatus.Failed, 1);
+    }
+
+    [Fact]
     public async Task The_failed_events_of_a_program_are_sent_again_from_the_oldest()
     {
         await DeployAsync("app", Handler("copy", PerSubject, "1 / 0"));

@@ -78,6 +78,25 @@ public sealed class RunLifetimeTests : EventTest
     }
 
     [Fact]
+    public async Task A_restore_does_not_let_events_pass_a_failed_serial_handler()
+    {
+        ProgramHandle app = await DeployAsync("app", Sync);
+        await app.StartAsync();
+        long before = Database.Count("iridium_journal");
+        await PublishAsync("sync", "bad");
+        await NotesAsync("begin bad");
+        await RunsAsync(RunStatus.Failed, 1);
+
+        await app.RestoreAsync(RestorePoint.AtEntry(before));
+
+        await PublishAsync("sync", "next");
+        await ReasonAsync("sync() has failed");
+        await DeployAsync("app", Sync.Replace("\"bad\"", "\"worse\""));
+        await app.RetryAsync(new() { Again = true });
+        await NotesAsync("begin bad", "end bad", "begin next", "end next");
+    }
+
+    [Fact]
     public async Task A_run_that_starts_anew_does_not_replace_one_of_an_earlier_instance()
     {
         ProgramHandle app = await DeployAsync("app", Sync);
@@ -241,6 +260,42 @@ public sealed class RunLifetimeTests : EventTest
         await Client.EraseSubjectAsync("lovelace");
 
         Assert.Equal(0, Alive());
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData(", per='subject'")]
+    public async Task An_erasure_finds_the_descendants_of_children_that_have_expired(string form)
+    {
+        string rules = $"""
+            import child
+            from iridium import start
+            @on("joined"{form})
+            def greet(event):
+                start(child).keep(event.data, 2)
+                end(me())
+            """;
+        const string Child = """
+            import child
+            from iridium import end, me, start
+            kept = []
+            def keep(data, generations):
+                kept.append(data)
+                if generations:
+                    start(child).keep(data, generations - 1)
+                    end(me())
+            """;
+        await Client.DeployAsync("app", Source(Prelude + rules, "app.py", ("child", Child)));
+        await PublishAsync("joined", "Ockham Park", "lovelace");
+        await Until(() => Database.Count("iridium_program WHERE ended_at IS NOT NULL") == 3);
+        await RestartAsync();
+        await Store.Sweeper.SweepAsync(DateTimeOffset.UtcNow.AddDays(100));
+        Assert.Equal((1, 1), (Alive(), Database.Count("iridium_program")));
+
+        await Client.EraseSubjectAsync("lovelace");
+
+        Assert.Equal(0, Alive());
+        Assert.Empty(Database.Search("Ockham"));
     }
 
     [Theory]

@@ -169,7 +169,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
         if (page.Count == 0)
             return 0;
         List<LockedProgram> programs = await Deletions.LockAsync(transaction, page);
-        Deletions.Delete(transaction, programs);
+        Deletions.Remove(transaction, programs);
         JobTable.Count(transaction, job, new JobCounts(Succeeded: programs.Count));
         transaction.Add($"UPDATE iridium_job SET step = step + 1 WHERE id = {job.Id}");
         return page.Count;

@@ -174,7 +174,7 @@ internal sealed class Deletions(SqlDatabase database)
     /// </remarks>
     public static void DeleteWithChildren(SqlTransaction transaction, List<LockedProgram> programs)
     {
-        Delete(transaction, programs);
+        Remove(transaction, programs);
         foreach (LockedProgram program in programs)
         {
             transaction.Add(
@@ -183,8 +183,32 @@ internal sealed class Deletions(SqlDatabase database)
         }
     }
 
+    /// <summary>Deletes programs, and leaves their children.</summary>
+    /// <remarks>
+    /// A child without a name passes its own such children to its parent. Nothing else would lead from that parent to
+    /// them, when it is deleted or its subject is erased.
+    /// </remarks>
     /// <param name="isReplacement">Whether the programs have ended, and a request needs their names.</param>
     public static void Delete(SqlTransaction transaction, List<LockedProgram> programs, bool isReplacement = false)
+    {
+        foreach (LockedProgram child in programs.Where(IsUnnamedChild))
+        {
+            // The parent is read again, because an earlier statement may have changed it.
+            transaction.Add(
+                $"""
+                UPDATE iridium_program SET (parent, parent_sender) = (
+                    SELECT p.parent, p.parent_sender FROM iridium_program p WHERE p.instance = {child.Instance})
+                WHERE tenant = {child.Tenant} AND parent_sender = {child.Record.Sender} AND parent_sender IS NOT NULL
+                """
+            );
+        }
+        Remove(transaction, programs, isReplacement);
+
+        static bool IsUnnamedChild(LockedProgram one) => one.Record is { Parent.Sender: not null, IsStaged: false };
+    }
+
+    /// <summary>Deletes programs whose children the caller deletes too.</summary>
+    public static void Remove(SqlTransaction transaction, List<LockedProgram> programs, bool isReplacement = false)
     {
         if (programs.Count == 0)
             return;

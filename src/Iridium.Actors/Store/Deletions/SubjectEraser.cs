@@ -23,6 +23,18 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
     /// <returns>How many events it has removed, and whether it must be called again.</returns>
     public Task<(int Events, bool HasMore)> ErasePageAsync() => database.DeleteAsync(ErasePageAsync);
 
+    /// <summary>Waits for the creations that the erasure could not see, because they had not been committed.</summary>
+    /// <remarks>Later ones see the deletions of their names. No program is locked, which a creation may need.</remarks>
+    /// <returns>Whether the subject has an instance again.</returns>
+    public Task<bool> AwaitCreationsAsync() =>
+        database.DeleteAsync(async transaction =>
+        {
+            if (await transaction.FindAsync<long?>($"SELECT {_tenant} AS id") is not { } id)
+                return false;
+            TenantTable.ExcludeCreations(transaction, id);
+            return (await FindInstancesAsync(transaction, events: [])).Instances.Length > 0;
+        });
+
     /// <summary>Removes the data of the deleted instances, and their unnamed children.</summary>
     public async Task PurgeAsync()
     {

@@ -213,6 +213,7 @@ internal sealed class Redeliveries(SqlDatabase database)
             Key = row.Long("key"),
             Instance = row.LongOrNull("instance"),
             PrecedesWaiting = row.Bool("precedes_waiting"),
+            OpenFailures = row.LongOrNull("open_failures") ?? 0,
         };
     }
 
@@ -240,7 +241,9 @@ internal sealed class Redeliveries(SqlDatabase database)
             SELECT event, number, program, handler, status, key, instance, cause, outcome,
                 (status = 'failed' AND EXISTS (SELECT 1 FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
                     WHERE n.tenant = r.tenant AND n.target = r.program AND n.kind = 'event' AND n.event >= r.event))
-                AS precedes_waiting
+                AS precedes_waiting,
+                CASE WHEN status = 'failed' THEN (SELECT p.unobserved_failures - p.dismissed_failures
+                    FROM iridium_program p WHERE p.instance = r.instance AND p.ended_at IS NULL) END AS open_failures
             FROM iridium_run r {Db.Index("iridium_run_event")}
             WHERE tenant = {tenant} AND event IN {numbers} AND {Db.Unindexed("deployment")} = {scope.Deployment}
                 AND status <> 'retried'
@@ -253,7 +256,7 @@ internal sealed class Redeliveries(SqlDatabase database)
             ? await ScheduleTable.ReadStoredAsync(transaction, tenant, scope.Deployment)
             : [];
         long salt = database.Environment.NewAscendingId();
-        return page.ConvertAll(logged =>
+        page = page.ConvertAll(logged =>
             logged with
             {
                 Deliveries = RedeliveryRules.Choose(Route(logged.Header), [.. runs[logged.Number]], scope.LastFailed),
@@ -261,6 +264,17 @@ internal sealed class Redeliveries(SqlDatabase database)
                 Routing = subscriber.Routing,
             }
         );
+        ILookup<long?, PastRun> closed = page.SelectMany(logged => logged.Deliveries)
+            .Select(delivery => delivery.Replaced!)
+            .Where(run => run is { Status: RunStatus.Failed })
+            .ToLookup(run => run.Instance);
+        return page.ConvertAll(logged => logged with { Deliveries = Array.ConvertAll(logged.Deliveries, Complete) });
+
+        Redelivery Complete(Redelivery delivery) =>
+            delivery with
+            {
+                LeavesFailures = delivery.Replaced is { } run && run.OpenFailures > closed[run.Instance].Count(),
+            };
 
         EventRoute[] Route(StoredEvent logged) =>
             scope.FormerPatterns.Any(pattern => EventNames.Matches(pattern, logged.Type))

@@ -12,14 +12,21 @@ internal sealed record PastRun(long Number, string Program, string Handler, RunS
 
     /// <summary>Whether it has failed, and later events wait for its instance.</summary>
     public bool PrecedesWaiting { get; init; }
+
+    /// <summary>If it has failed and its instance has not ended, how many open failures that has.</summary>
+    public long OpenFailures { get; init; }
 }
 
 /// <summary>A delivery of a logged event to one handler.</summary>
 /// <param name="Replaced">The run whose place it takes; null if the deployment has missed the event.</param>
 internal sealed record Redelivery(EventRoute Route, PastRun? Replaced)
 {
-    /// <summary>Whether it must pass the events that a failure holds, which a new row in the inbox cannot.</summary>
-    public bool PassesInbox => Route is { IsSerial: true, IsPlain: false } && Replaced is { PrecedesWaiting: true };
+    /// <summary>Whether its instance has failures that stay open. Its events would then stay held.</summary>
+    public bool LeavesFailures { get; init; }
+
+    /// <summary>Whether it must pass a failure or the events that it holds, which a row in the inbox cannot.</summary>
+    public bool PassesInbox =>
+        Route is { IsSerial: true, IsPlain: false } && (LeavesFailures || Replaced is { PrecedesWaiting: true });
 }
 
 /// <summary>Decides which handlers get a logged event. It is pure.</summary>
