@@ -30,7 +30,7 @@ internal sealed class Planner(
     /// A plan begins no further instance after this time, so that it replies before its request times out. The work for
     /// one instance is bounded by its worker, so a busy node tries fewer instances, but never none.
     /// </summary>
-    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(20);
+    public static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(20);
 
     private readonly TenantCopies _copies = new(tenant, context, cancellationToken)
     {

@@ -32,7 +32,7 @@ internal sealed class Backtester : IDisposable
     private const int MaxRejections = 1000;
 
     /// <summary>With the 20 seconds for instances, a plan ends before its HTTP request times out.</summary>
-    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(25);
+    public static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(25);
 
     private readonly ProgramId _deployment;
     private readonly NodeServices _node;

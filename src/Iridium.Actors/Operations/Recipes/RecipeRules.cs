@@ -17,9 +17,11 @@ internal static class RecipeRules
     private const int MaxReasonLength = 1000;
 
     /// <summary>A tenant can keep its own worker busy. The others of its step wait no longer than this.</summary>
-    private static readonly TimeSpan FirstTimeLimit = TimeSpan.FromSeconds(30);
+    /// <remarks>It leaves time to compile, even if a plan and a backtest both use their whole budgets.</remarks>
+    private static readonly TimeSpan FirstTimeLimit =
+        Planner.TimeLimit + Backtester.TimeLimit + TimeSpan.FromSeconds(15);
 
-    /// <summary>Enough for a plan and a backtest that both use their whole budgets.</summary>
+    /// <summary>Enough for a worker that is busy with the tenant's events.</summary>
     private static readonly TimeSpan LaterTimeLimit = TimeSpan.FromMinutes(2);
 
     /// <summary>Long enough for the cluster to replace a lost node.</summary>
