@@ -74,6 +74,12 @@ public sealed record FailureGroup
     /// <summary>The number of its failures in the period that was asked for.</summary>
     public long Count { get; init; }
 
+    /// <summary>
+    /// Whether any of its failures is open, whatever the period: no caller has seen it, and it has been neither retried
+    /// nor dismissed.
+    /// </summary>
+    public bool IsOpen { get; init; }
+
     /// <summary>The deployment's versions that have failed in that period, in ascending order.</summary>
     public ImmutableArray<int> Versions { get; init; } = [];
 

@@ -93,10 +93,14 @@ public sealed record Deployment
     public ImmutableArray<DeploymentSetting> Settings { get; init; } = [];
 
     /// <summary>
-    /// For the latest version, when a schedule next occurs; <see langword="null"/> if none will. During a pause this
-    /// can be in the past, and that occurrence then runs when the pause ends.
+    /// For the latest version, when a schedule next occurs; <see langword="null"/> if none will. This is in the past
+    /// while a pause, or the tenant's limit of storage or fuel, holds an occurrence. That then runs once.
     /// </summary>
     public DateTimeOffset? NextOccurrence { get; init; }
+
+    /// <summary>Returns whether an occurrence has waited for over a minute, although the state allows it.</summary>
+    internal bool IsOverdue(DateTimeOffset now) =>
+        State == DeploymentState.Active && NextOccurrence < now.AddMinutes(-1);
 }
 
 /// <summary>Whether a deployment runs.</summary>

@@ -149,6 +149,13 @@ internal static partial class Log
     public static partial void HealthEventMissed(this ILogger logger, string tenant, string recipient);
 
     [LoggerMessage(
+        48,
+        LogLevel.Warning,
+        "The schedules of {Deployment} of tenant {Tenant} wait for room below its limit {Limit}"
+    )]
+    public static partial void SchedulesWait(this ILogger logger, string deployment, string tenant, string limit);
+
+    [LoggerMessage(
         50,
         LogLevel.Warning,
         "The lease of node {Node} is revoked, so its programs can resume elsewhere. "

@@ -51,14 +51,21 @@ internal sealed class SchedulePublisher(
         }
     }
 
+    private static string? FindReachedLimit(Tenant tenant) =>
+        tenant.IsFull(StorageNeed.NewWork) ? nameof(TenantLimits.MaxStoredBytes)
+        : tenant.FuelDelay > Postponement ? nameof(TenantLimits.MaxFuelPerSecond)
+        : null;
+
     private async Task<bool> TryPublishAsync(ProgramStore store, ScheduledDeployment due)
     {
         try
         {
             Tenant tenant = await tenants.GetAsync(due.Tenant).ConfigureAwait(false);
             await tenant.RefreshStorageAsync(StorageNeed.NewWork).ConfigureAwait(false);
-            if (tenant.IsFull(StorageNeed.NewWork) || tenant.FuelDelay > Postponement)
+            if (FindReachedLimit(tenant) is { } limit)
             {
+                if (tenant.Log.Admits(logger, due.Tenant, limit))
+                    logger.SchedulesWait(due.Name, due.Tenant, limit);
                 await store.Schedules.PostponeAsync(due, clock.Now + Postponement).ConfigureAwait(false);
                 return false;
             }

@@ -105,7 +105,7 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
                 """);
         Html repair =
             chosen == RunStatus.Failed && automation is not null
-                ? RepairActions.RenderButtons(visit, automation)
+                ? await RepairActions.RenderButtonsAsync(visit, automation)
                 : None;
         return $"""
             <div>{await DecisionsAsync()}</div>

@@ -133,6 +133,9 @@ internal sealed record AutomationView(
         {
             { State: DeploymentState.Paused } => Muted("When it is resumed"),
             { State: DeploymentState.Disabled } => Muted("None while it is off"),
+            _ when automation.IsOverdue(DateTimeOffset.UtcNow) => Muted(
+                "Overdue. It waits while your account is suspended, or is at its limit of storage or computing time."
+            ),
             { NextOccurrence: { } next } => $"{Period.Clock(next)} ({Time(next)})",
             { Triggers.IsEmpty: true } => Muted("At the next call"),
             _ => Muted("At the next event"),
@@ -175,7 +178,7 @@ internal sealed record AutomationView(
               {Muted(isOlder ? $"before version {automation.Version} was deployed" : null)}
               <div class="clip">{Visit.Wording.Of(latest.Run.Outcome)}</div></div>
               {LinkButton(list, "Show", "small")}{RunView.DebugButton(Visit, latest)}
-              {RepairActions.RenderButtons(Visit, name)}</div>
+              {await RepairActions.RenderButtonsAsync(Visit, name)}</div>
             """;
     }
 

@@ -11,8 +11,13 @@ internal static class RepairActions
     /// <summary>Each trial is a replay, and the user waits for them all.</summary>
     private const int MaxTried = 100;
 
-    public static Html RenderButtons(Visit visit, string name)
+    /// <summary>Each takes a query for its subject's later runs. With more failed runs, a retry is offered.</summary>
+    private const int MaxExamined = 20;
+
+    public static async Task<Html> RenderButtonsAsync(Visit visit, string name)
     {
+        if (!visit.Can(IridiumRoles.Operate))
+            return None;
         Html dismiss = Button(
             visit.Link("repair", ("name", name), ("do", JobAction.Dismiss)),
             "Dismiss all",
@@ -20,7 +25,7 @@ internal static class RepairActions
             "small"
         );
         Html retry = AskButton(visit.Link("try-repair", ("name", name)), "Retry all…", "small primary");
-        return When(visit.Can(IridiumRoles.Operate), $"{dismiss}{retry}");
+        return $"{dismiss}{(await AreAllOvertakenAsync(visit, name) ? None : retry)}";
     }
 
     public static async Task<Html> AskAsync(Visit visit)
@@ -87,6 +92,25 @@ internal static class RepairActions
             visit.Cancellation
         );
         return Done($"The failed runs are being {(action == JobAction.Retry ? "retried" : "dismissed")}.");
+    }
+
+    /// <summary>Returns whether a later event has succeeded in the instance of each failed run.</summary>
+    private static async Task<bool> AreAllOvertakenAsync(Visit visit, string name)
+    {
+        ListedRun[] failed = await ListAsync(new(MaxExamined + 1, name, Status: RunStatus.Failed));
+        if (failed.Length > MaxExamined)
+            return false;
+        foreach (ListedRun last in failed.DistinctBy(run => run.Program))
+        {
+            var succeeded = new RunSelection(1, Program: last.Program, Status: RunStatus.Succeeded);
+            ListedRun[] latest = await ListAsync(succeeded);
+            // An event that has started before the failure does not prevent a retry.
+            if (!latest.Any(run => run.Event is not null && run.Run.StartedAt > last.Run.EndedAt))
+                return false;
+        }
+        return true;
+
+        Task<ListedRun[]> ListAsync(RunSelection runs) => visit.Client.Runs.ListAsync(runs, visit.Cancellation);
     }
 
     private static Batch BatchOf(Visit visit, JobAction action) =>

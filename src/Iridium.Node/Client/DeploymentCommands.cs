@@ -11,6 +11,9 @@ namespace Iridium.Node.Client;
 /// <summary><c>deployments</c> and <c>stubs</c>.</summary>
 internal static partial class DeploymentCommands
 {
+    private const string Overdue =
+        "That is overdue. Schedules wait while their tenant is suspended, or is at its limit of storage or fuel.";
+
     public static Command[] Create()
     {
         var deployment = new TextArgument("deployment", "The deployment's name");
@@ -105,6 +108,7 @@ internal static partial class DeploymentCommands
         $"{details.Deployment.Name}, version {details.Deployment.Version}"
         + (details.Deployment.State == DeploymentState.Active ? "" : $", {details.Deployment.State.ToName()}")
         + (details.Deployment.NextOccurrence is { } next ? $", next scheduled for {ClientSession.Format(next)}" : "")
+        + (details.Deployment.IsOverdue(DateTimeOffset.UtcNow) ? $"\n{Overdue}" : "")
         + string.Concat(details.Functions.Select(function => $"\n  {function.Signature}"))
         + string.Concat(details.Deployment.Warnings.Select(warning => $"\n{warning.ToText()}"));
 

@@ -47,6 +47,7 @@ internal static class FailureCommand
             ("EXCEPTION", row => row.Exception),
             ("AT", PlaceOf),
             ("COUNT", row => row.Count),
+            ("STATE", StateOf),
             ("LAST", row => row.LastAt),
             ("MESSAGE", SummaryOf)
         );
@@ -68,6 +69,7 @@ internal static class FailureCommand
             ("Exception", $"{group.Exception} at {PlaceOf(group)}"),
             ("Message", group.Message),
             ("Count", $"{group.Count:N0}"),
+            ("State", StateOf(group)),
             ("First", group.FirstAt),
             ("Last", $"{ClientSession.Format(group.LastAt)} in {group.LastProgram}"),
             ("Programs", $"{programs:N0}; `iridium ps --failure {group.Id}` lists them")
@@ -77,6 +79,8 @@ internal static class FailureCommand
                 .Counts.TakeLast(MaxIntervals)
                 .Select(count => $"\n  {ClientSession.Format(count.Start)}  {count.Count, 9:N0}")
         );
+
+    private static string StateOf(FailureGroup group) => group.IsOpen ? "open" : "closed";
 
     private static string PlaceOf(FailureGroup group) => group.Line > 0 ? $"{group.File}:{group.Line}" : "-";
 

@@ -150,6 +150,7 @@ public sealed class ScheduleTests : EventTest
         await BeginAsync(Hourly("tick"));
         await Host.Tenants.SetLimitsAsync(Client.Tenant, new() { MaxStoredBytes = 100 });
         await PassAsync(minutes: 200);
+        await Until(() => Host.Log.Any(line => line.Contains("wait for room") && line.Contains("MaxStoredBytes")));
         Assert.Empty(await MinutesAsync(Client));
 
         Assert.Empty(

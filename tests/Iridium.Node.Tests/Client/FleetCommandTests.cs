@@ -100,6 +100,12 @@ public sealed class FleetCommandTests(DaemonTenant node) : IClassFixture<DaemonT
         Assert.Equal(["group/0", "group/2"], await IdsAsync("ps", "--failure", id));
         Assert.Contains("`iridium failures`", (await node.RunAsync("failures", "nope")).Failed());
         Assert.Contains("such as", (await node.RunAsync("failures", "--since", "lately")).Failed());
+
+        foreach ((string program, string state) in new[] { ("group/2", "open"), ("group/0", "closed") })
+        {
+            await RunAsync("dismiss", program);
+            Assert.Matches($"group.py:6 +2 +{state} ", await RunAsync("failures", "--deployment", "group"));
+        }
     }
 
     [Fact]

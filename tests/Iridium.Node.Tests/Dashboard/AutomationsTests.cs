@@ -542,6 +542,29 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
     }
 
     [Fact]
+    public async Task Retrying_all_is_not_offered_when_later_events_have_overtaken_every_failure()
+    {
+        const string Source = """
+            from iridium import on
+            @on("invoice.*", per="subject")
+            def take(event): assert event.type == "invoice.paid"
+            """;
+        IridiumClient client = host.Application.Acme.ForTenant("bypassed");
+        using HttpClient http = await host.LogInAsync("bypassed");
+        await client.DeployAsync("broken", new ProgramSource(Source, "broken.py"));
+        await PublishAsync(client, "invoice.created", 1);
+        await UntilAsync(client, RunStatus.Failed, 1);
+        Assert.Contains("Retry all", await http.GetStringAsync("automation?name=broken"));
+
+        await PublishAsync(client, "invoice.paid", 1);
+        await UntilAsync(client, RunStatus.Succeeded, 1);
+
+        string page = await http.GetStringAsync("automation?name=broken");
+        Assert.Contains("Dismiss all", page);
+        Assert.DoesNotContain("Retry all", page);
+    }
+
+    [Fact]
     public async Task A_customer_who_has_edited_a_recipe_twice_returns_to_it_with_the_settings()
     {
         IridiumClient client = host.Application.Acme.ForTenant("prodigal");

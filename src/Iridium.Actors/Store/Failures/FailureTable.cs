@@ -215,7 +215,7 @@ internal sealed class FailureTable(SqlDatabase database)
         List<FailureGroup> versions = await transaction.QueryAsync(
             $"""
             SELECT f.place, f.id, f.deployment, f.type, f.number, f.first_at, f.last_at, f.program, f.message,
-                c.version, CAST(COALESCE(SUM(c.times), 0) AS BIGINT) AS times
+                c.version, CAST(COALESCE(SUM(c.times), 0) AS BIGINT) AS times, {HealthSweep.HasOpenFailure} AS is_open
             FROM iridium_failure f LEFT JOIN iridium_failure_count c ON c.tenant = f.tenant AND c.failure = f.number
                 AND c.ends_at > {since ?? DateTimeOffset.UnixEpoch}
             WHERE f.tenant = {TenantTable.IdOf(tenant)} AND NOT f.is_deleted AND {condition}
@@ -250,6 +250,7 @@ internal sealed class FailureTable(SqlDatabase database)
             Message = row.Decoded("message"),
             Versions = row.LongOrNull("version") is > 0 and long version ? [(int)version] : [],
             Count = row.Long("times"),
+            IsOpen = row.Bool("is_open"),
         };
     }
 }

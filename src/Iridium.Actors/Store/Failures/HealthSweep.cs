@@ -36,6 +36,14 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
                     AND {Db.Unindexed("r.status")} = 'queued' LIMIT 1) IS NULL
         """;
 
+    /// <summary>A condition on a group <c>f</c>, which unlike its health does not wait for the next pass.</summary>
+    public static readonly SqlText HasOpenFailure = $"""
+        CASE WHEN f.health = 'closed' THEN FALSE WHEN NOT ({MayBeClosed}) THEN TRUE ELSE EXISTS (
+            SELECT 1 FROM iridium_label l {Db.Index("iridium_label_term")} CROSS JOIN iridium_program p
+            WHERE l.kind = 'failure_group' AND l.term = {Db.Utf8("f.id")} AND l.tenant = f.tenant
+                AND p.instance = l.instance AND {IsOpen($"l.ordinal")}) END
+        """;
+
     /// <summary>The first event that waits for a program <c>p</c> whose top-level code has failed, or null.</summary>
     private static readonly SqlText StrandedEvent = $"""
         CASE WHEN p.status = 'failed' AND p.ended_at IS NOT NULL THEN (
