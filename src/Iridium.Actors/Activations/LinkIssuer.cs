@@ -14,6 +14,7 @@ namespace Iridium.Actors.Activations;
 internal sealed class LinkIssuer(
     StoreSession session,
     TenantRegistry tenants,
+    ProgramCatalog catalog,
     ClusterClock clock,
     ApiAddress api,
     IridiumOptions options
@@ -61,6 +62,12 @@ internal sealed class LinkIssuer(
             throw new ArgumentException($"'{id}' is a script, and has no functions to call. Deploy it as a service.");
         if (!link.IsQuery && record.State.Status.IsFinal)
             throw new ProgramEndedException(Failed.Ended(id, record.State.Status).Message);
+        var template = await catalog.GetTemplateAsync(id.Tenant, record.Origin.Template.Hex).ConfigureAwait(false);
+        if (template.ParsedHandlers.Any(handler => handler.Function == link.Function))
+            throw new ArgumentException(
+                $"A link cannot call {link.Function}(), because only an event can start a handler. "
+                    + "Link to an ordinary function."
+            );
         link.Tenant = id.Tenant;
         link.Program = id.Name;
         link.Instance = record.Instance;

@@ -32,7 +32,7 @@ public sealed class LinkTests(LinkApplication app) : IClassFixture<LinkApplicati
     private const string Source = """
         from dataclasses import dataclass
         from datetime import date
-        from iridium import end, instance, link, me
+        from iridium import end, instance, link, me, on
         @dataclass
         class Line:
             name: str
@@ -42,6 +42,8 @@ public sealed class LinkTests(LinkApplication app) : IClassFixture<LinkApplicati
             seen.append([stars, tags, again, age])
         def ship(line, day, to: Line): seen.append([type(line).__name__, day.year, type(to).__name__])
         def _hidden(): pass
+        @on("placed", per="subject")
+        def placed(event): pass
         def make(function, *arguments, **named): return link(globals()[function], *arguments, **named)
         def make_ship(): return link(ship, Line("tea"), day=date(2030, 1, 31))
         def make_for(key): return link(instance("order", key).approve, 1)
@@ -222,6 +224,7 @@ public sealed class LinkTests(LinkApplication app) : IClassFixture<LinkApplicati
 
     [Theory]
     [InlineData("make", """["_hidden"]""", "ValueError")]
+    [InlineData("make", """["placed"]""", "ValueError")]
     [InlineData("make", """{"0": "approve", "expires": 0}""", "ValueError")]
     [InlineData("make", """{"0": "approve", "expires": 1e9}""", "ValueError")]
     [InlineData("make_for", """["nobody"]""", "Ended")]
