@@ -130,6 +130,10 @@ public sealed class IridiumAccess(IServiceProvider services)
         var request = new RequestAudit(_gate.Audit, context, caller);
         _gate.Audit.Record(request.Scope, caller.Tenant, $"{context.Response.StatusCode} {detail}".TrimEnd());
     }
+
+    /// <summary>Writes to the audit log that a request without an identity was forbidden.</summary>
+    internal void LogRefusal(HttpContext context, string reason) =>
+        new RequestAudit(_gate.Audit, context, caller: null).Reject(ApiProblem.Forbidden(reason));
 }
 
 /// <summary>The sender of an admitted request.</summary>

@@ -80,7 +80,19 @@ internal sealed class Pipeline(IServiceProvider services, Site site)
     public async Task SignInAsync(HttpContext context)
     {
         await _access.ThrottleAnonymousAsync(context);
-        if (await TokenSignIn.SubmitAsync(context, site.Options) is not [_, ..] token)
+        string token;
+        try
+        {
+            token = await TokenSignIn.SubmitAsync(context, site.Options);
+        }
+        catch (BadHttpRequestException rejected)
+        {
+            context.Response.StatusCode = rejected.StatusCode;
+            if (rejected.StatusCode == StatusCodes.Status403Forbidden)
+                _access.LogRefusal(context, rejected.Message);
+            return;
+        }
+        if (token.Length == 0)
             return;
         try
         {

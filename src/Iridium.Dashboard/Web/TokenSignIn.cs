@@ -38,21 +38,12 @@ internal static class TokenSignIn
     }
 
     /// <summary>Sets the cookie, or removes it if the token is empty. The next page checks the token.</summary>
-    /// <returns>The token; null if the form is rejected.</returns>
-    public static async Task<string?> SubmitAsync(HttpContext context, IridiumDashboardOptions options)
+    /// <returns>The token.</returns>
+    /// <exception cref="BadHttpRequestException">The form is rejected.</exception>
+    public static async Task<string> SubmitAsync(HttpContext context, IridiumDashboardOptions options)
     {
-        string token;
-        try
-        {
-            token = (await PostedForm.ReadAsync(context, MaxFormBytes, context.RequestAborted))["token"]
-                .ToString()
-                .Trim();
-        }
-        catch (BadHttpRequestException rejected)
-        {
-            context.Response.StatusCode = rejected.StatusCode;
-            return null;
-        }
+        IFormCollection form = await PostedForm.ReadAsync(context, MaxFormBytes, context.RequestAborted);
+        string token = form["token"].ToString().Trim();
         // Without a path, the browser limits the cookie to the dashboard's folder as it sees it.
         var cookie = new CookieOptions
         {
