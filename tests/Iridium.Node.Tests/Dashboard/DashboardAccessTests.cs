@@ -469,11 +469,11 @@ public sealed class DashboardAccessTests(DashboardHost host)
     }
 
     [Fact]
-    public async Task A_token_signs_in()
+    public async Task A_token_signs_in_and_the_audit_log_says_whose_it_is()
     {
         IssuedToken issued = await host
             .Services.GetRequiredService<IIridiumTokens>()
-            .CreateAsync("viewer", IridiumRoles.Read, "acme");
+            .CreateAsync("visitor", IridiumRoles.Read, "acme");
         using HttpClient client = Client();
 
         await client.PostAsync("tokens/sign-in", Form("token", $"{issued.Secret}x"));
@@ -483,6 +483,10 @@ public sealed class DashboardAccessTests(DashboardHost host)
         );
         await client.PostAsync("tokens/sign-in", Form("token", issued.Secret));
         Assert.Contains("notes/of-acme", await client.GetStringAsync("tokens/programs"));
+        Assert.Single(host.Audit, entry =>
+            Regex.IsMatch(entry, @"visitor.* tenant acme: POST /base/tokens/sign-in -> \d+ signed in$")
+        );
+        Assert.DoesNotContain(host.Audit, entry => entry.Contains(issued.Secret));
     }
 
     [Theory]

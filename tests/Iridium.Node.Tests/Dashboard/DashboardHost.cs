@@ -1,6 +1,8 @@
+using System.Collections.Concurrent;
 using System.Security.Claims;
 using Akka.Hosting;
 using Iridium.Actors;
+using Iridium.Actors.Diagnostics;
 using Iridium.AspNetCore;
 using Iridium.Dashboard;
 using Microsoft.AspNetCore.Builder;
@@ -9,6 +11,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Iridium.Node.Tests.Dashboard;
 
@@ -80,10 +83,14 @@ public sealed class DashboardHost : IAsyncLifetime
     /// <summary>Registers the application's events and host functions.</summary>
     internal Action<IIridiumBuilder> AddProduct { get; init; } = AddHelpdesk;
 
+    /// <summary>The entries of the audit log.</summary>
+    internal ConcurrentQueue<string> Audit { get; } = [];
+
     public async Task InitializeAsync()
     {
         WebApplicationBuilder builder = WebApplication.CreateBuilder();
         builder.Logging.SetMinimumLevel(LogLevel.Error);
+        builder.Logging.AddProvider(new AuditSink(Audit)).AddFilter<AuditSink>(AuditLog.Category, LogLevel.Information);
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         IIridiumBuilder iridium = builder
             .Services.AddIridium(options =>
@@ -177,6 +184,27 @@ public sealed class DashboardHost : IAsyncLifetime
         _application.MapGet("/portal", () =>
             Results.Content("""<iframe src="product/"></iframe><iframe src="ops/ui/"></iframe>""", "text/html")
         );
+    }
+
+    private sealed class AuditSink(ConcurrentQueue<string> entries) : ILoggerProvider, ILogger
+    {
+        public ILogger CreateLogger(string categoryName) =>
+            categoryName == AuditLog.Category ? this : NullLogger.Instance;
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter
+        ) => entries.Enqueue(formatter(state, exception));
+
+        public void Dispose() { }
     }
 }
 
