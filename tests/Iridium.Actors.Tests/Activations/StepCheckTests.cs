@@ -1,6 +1,6 @@
 using Iridium.Actors.Activations;
 
-namespace Iridium.Actors.Tests.Workers;
+namespace Iridium.Actors.Tests.Activations;
 
 [Trait("Category", "Core")]
 public sealed class StepCheckTests

@@ -5,7 +5,7 @@ using Iridium.Vm.Interactive;
 using Iridium.Vm.Isa;
 using Iridium.Vm.Jit;
 
-namespace Iridium.Vm.Tests.Execution;
+namespace Iridium.Vm.Tests.Interactive;
 
 /// <summary>The incrementally built program of a prompt.</summary>
 public sealed class InteractiveProgramTests

@@ -1,7 +1,7 @@
 using Akka.Configuration;
 using Iridium.Node.Options;
 
-namespace Iridium.Node.Tests.Shell;
+namespace Iridium.Node.Tests.Options;
 
 public sealed class ShellOptionsTests
 {

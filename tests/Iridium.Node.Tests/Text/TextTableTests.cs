@@ -1,6 +1,6 @@
 using Iridium.Node.Text;
 
-namespace Iridium.Node.Tests.Shell;
+namespace Iridium.Node.Tests.Text;
 
 public sealed class TextTableTests
 {

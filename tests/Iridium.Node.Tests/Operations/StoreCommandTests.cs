@@ -1,7 +1,7 @@
 using Iridium.Node.Commands;
 using Iridium.Node.Options;
 
-namespace Iridium.Node.Tests.Hosting;
+namespace Iridium.Node.Tests.Operations;
 
 public sealed class StoreCommandTests
 {

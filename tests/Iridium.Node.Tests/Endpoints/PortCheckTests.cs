@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using Iridium.Node.Endpoints;
 using Iridium.Node.Options;
 
-namespace Iridium.Node.Tests.Hosting;
+namespace Iridium.Node.Tests.Endpoints;
 
 public sealed class PortCheckTests : IDisposable
 {
