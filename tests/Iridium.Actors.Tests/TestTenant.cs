@@ -5,7 +5,7 @@ namespace Iridium.Actors.Tests;
 
 /// <summary>
 /// A new tenant on the node that the suite's tests share. A test starts a <see cref="TestNode"/> instead only if it
-/// restarts the node, moves its clock, changes its settings, or looks at its store or its log.
+/// restarts the node, moves its clock, changes its settings, looks at its store or its log, or floods it.
 /// </summary>
 internal sealed class TestTenant : ITestTenant, IAsyncDisposable
 {
@@ -46,6 +46,10 @@ internal sealed class TestTenant : ITestTenant, IAsyncDisposable
     ) => Client.SpawnAsync(TestNode.Source(source, "script.py", modules), options);
 
     public Task SetLimitsAsync(TenantLimits limits) => _node.Tenants.SetLimitsAsync(Client.Tenant, limits);
+
+    public Task SetGrantsAsync(Grants grants) => _node.Tenants.SetGrantsAsync(Client.Tenant, grants);
+
+    public async Task<TenantDescription> DescribeAsync() => (await _node.Tenants.GetAsync(Client.Tenant))!;
 
     /// <summary>Suspends the tenant, so that what it has left running does not slow later tests.</summary>
     public async ValueTask DisposeAsync()

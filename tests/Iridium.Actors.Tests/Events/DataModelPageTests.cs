@@ -10,6 +10,8 @@ public sealed class DataModelPageTests : EventTest
 
     private static readonly string Page = PathOf("docs/project/data-model.md");
 
+    public override Task InitializeAsync() => StartNodeAsync();
+
     [Fact]
     public async Task Its_queries_show_why_an_event_waits()
     {

@@ -94,6 +94,7 @@ public sealed class DeploymentStateTests : EventTest
     [Fact]
     public async Task A_change_is_confirmed_although_a_lower_revision_has_replaced_its_own()
     {
+        await StartNodeAsync();
         await DeployAsync("app", Sync);
         await Client.GetDeploymentHandle("app").SetStateAsync(DeploymentState.Paused);
         long replaced = Database.Scalar("SELECT revision FROM iridium_store") + 1000;
@@ -104,6 +105,7 @@ public sealed class DeploymentStateTests : EventTest
     [Fact]
     public async Task Disabling_ends_instances_without_their_code_and_keeps_the_history()
     {
+        await StartNodeAsync();
         ProgramHandle app = await DeployAsync("app", Reminder);
         ProgramHandle other = await DeployAsync("other", "def go(): return instance('app').add()");
         await app.Call("add");
@@ -152,6 +154,7 @@ public sealed class DeploymentStateTests : EventTest
     [InlineData(DeploymentState.Disabled)]
     public async Task The_state_moves_with_its_tenant_and_is_deleted_with_its_deployment(DeploymentState state)
     {
+        await StartNodeAsync();
         await (await DeployAsync("app", Reminder)).Call("add");
         await App.SetStateAsync(state);
         IridiumClient target = Client.ForTenant("target");

@@ -14,13 +14,14 @@ public sealed class EventLogTests : EventTest
     [Fact]
     public async Task A_run_that_was_running_before_a_restart_is_listed_as_waiting_once_it_waits()
     {
+        await StartNodeAsync();
         await DeployAsync("app", "@on('a', per='subject')\nasync def take(event):\n  wait()\n  await until(lambda: 0)");
         await PublishAsync("a", subject: "a");
         await RunsAsync(RunStatus.Running, 1);
         await Host.DisposeAsync();
         Released.SetResult();
 
-        await StartNodeAsync(faults: null);
+        await StartNodeAsync();
 
         await RunsAsync(RunStatus.Waiting, 1);
     }
@@ -28,6 +29,7 @@ public sealed class EventLogTests : EventTest
     [Fact]
     public async Task A_clients_events_do_not_run_up_an_endless_debt()
     {
+        await StartNodeAsync();
         await DeployAsync("app", Sync);
         await Client.GetDeploymentHandle("app").SetStateAsync(DeploymentState.Paused);
         await Host.Tenants.SetLimitsAsync(Client.Tenant, new TenantLimits { MaxFuelPerSecond = 100 });
@@ -45,6 +47,7 @@ public sealed class EventLogTests : EventTest
     [InlineData(1200)]
     public async Task An_erasure_never_leaves_an_instance_without_its_first_waiting_event(int waiting)
     {
+        await StartNodeAsync();
         FaultyStore faults = await RestartWithFaultsAsync();
         await DeployAsync("app", Sync);
         await DeployAsync("late", "@on('paid', per='subject')\ndef take(event): pass");
@@ -75,6 +78,7 @@ public sealed class EventLogTests : EventTest
     [Fact]
     public async Task An_event_that_is_on_its_way_gives_an_erased_subject_no_instance()
     {
+        await StartNodeAsync();
         FaultyStore faults = await RestartWithFaultsAsync();
         await DeployAsync("app", "note('started')\n@on('go', per='subject')\ndef go(event): pass");
         var isHeld = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -97,6 +101,7 @@ public sealed class EventLogTests : EventTest
     [PostgreSqlFact]
     public async Task An_erasure_waits_for_a_creation_that_has_yet_to_commit()
     {
+        await StartNodeAsync();
         await DeployAsync("app", "note('started')\n@on('go', per='subject')\ndef go(event): pass");
         Database.Execute(
             """
@@ -132,6 +137,7 @@ public sealed class EventLogTests : EventTest
     [Fact]
     public async Task Events_and_runs_are_found_by_each_filter()
     {
+        await StartNodeAsync();
         await DeployAsync("app", Sync);
         await Client.PublishAsync(new IridiumEvent("sync", "bad") { Id = "1", Subject = "a" });
         await Client.PublishAsync(new IridiumEvent("sync", "held") { Id = "2", Subject = "a" });
@@ -195,6 +201,7 @@ public sealed class EventLogTests : EventTest
     [Fact]
     public async Task An_erased_subject_leaves_nothing_and_does_not_come_back()
     {
+        await StartNodeAsync();
         const string Rules = """
             import child
             from iridium import start
@@ -245,6 +252,7 @@ public sealed class EventLogTests : EventTest
     [Fact]
     public async Task An_instance_without_events_is_erased_only_if_its_key_is_a_subject()
     {
+        await StartNodeAsync();
         await DeployAsync("tickets", $"{Sync}\ndef ping(): pass");
         await DeployAsync("orders", "@on('a')\ndef take(event): pass\ndef ping(): pass");
         await Client.GetProgram("tickets", "7").Call("ping");
@@ -259,6 +267,7 @@ public sealed class EventLogTests : EventTest
     [Fact]
     public async Task Gauges_show_what_waits_and_what_has_failed()
     {
+        await StartNodeAsync();
         await DeployAsync("app", Sync, "measured");
         IridiumClient client = Client.ForTenant("measured");
         for (int count = 0; count < 3; count++)

@@ -23,6 +23,7 @@ public sealed class EventOrderTests : EventTest
         string newForm
     )
     {
+        await StartNodeAsync();
         await ForceAsync($"1 // 0\n{HandlerOf("before", form)}");
         foreach (int number in Enumerable.Range(0, 5))
             await PublishAsync("go", number, "a");
@@ -40,6 +41,7 @@ public sealed class EventOrderTests : EventTest
     [Fact]
     public async Task A_renamed_handler_does_not_get_an_event_again_that_still_waits_for_another()
     {
+        await StartNodeAsync();
         await DeployAsync("app", $"{Sync}\n{HandlerOf("greet", "")}{HandlerOf("copy", Serial)}");
         await PublishAsync("sync", "bad", "a");
         await NotesAsync("begin bad");
@@ -57,6 +59,7 @@ public sealed class EventOrderTests : EventTest
     [Fact]
     public async Task An_instance_that_rejects_a_version_runs_its_own_handlers_and_skips_the_others()
     {
+        await StartNodeAsync();
         await DeployAsync("app", HandlerOf("before", Serial));
         await PublishAsync("go", 1, "a");
         await NotesAsync("before 1");
@@ -74,6 +77,7 @@ public sealed class EventOrderTests : EventTest
     [Fact]
     public async Task A_redelivery_starts_a_run_anew_that_has_failed_in_an_instance_that_stays_behind()
     {
+        await StartNodeAsync();
         const string FailsOnce = """
             seen = []
             @on('go', per='subject')
@@ -101,6 +105,7 @@ public sealed class EventOrderTests : EventTest
     [InlineData(false)]
     public async Task An_event_whose_handler_was_removed_is_skipped_only_in_its_turn(bool isRolledBack)
     {
+        await StartNodeAsync();
         string both = $"{Sync}\n{HandlerOf("copy", Serial)}";
         await DeployAsync("app", both);
         await PublishAsync("sync", "bad", "a");
@@ -168,6 +173,7 @@ public sealed class EventOrderTests : EventTest
     [InlineData("def", "paid.append(1)")]
     public async Task An_overdue_message_waits_while_an_earlier_event_blocks_on_a_call(string form, string body)
     {
+        await StartNodeAsync();
         string source = $"""
             paid = []
             def ring(): note('ring')
@@ -256,6 +262,7 @@ public sealed class EventOrderTests : EventTest
     [InlineData(false)]
     public async Task A_timer_waits_for_an_event_to_get_the_handlers_of_its_instance(bool isBehind)
     {
+        await StartNodeAsync();
         const string Chase = $"""
             @on('set'{Serial})
             @on('go'{Serial})
@@ -312,6 +319,7 @@ public sealed class EventOrderTests : EventTest
     [InlineData("pass", "40")]
     public async Task An_event_behind_many_calls_leaves_the_inbox_only_to_start(string last, string calls)
     {
+        await StartNodeAsync();
         string source = $"""
             import time
             calls = 0
@@ -339,6 +347,7 @@ public sealed class EventOrderTests : EventTest
     [Fact]
     public async Task A_stream_of_calls_does_not_keep_an_event_out()
     {
+        await StartNodeAsync();
         const string Source = """
             import time
             log = []
@@ -497,6 +506,7 @@ public sealed class EventOrderTests : EventTest
     [Fact]
     public async Task An_event_that_is_discarded_on_its_way_never_starts()
     {
+        await StartNodeAsync();
         FaultyStore faults = await RestartWithFaultsAsync();
         await DeployAsync("app", HandlerOf("got", Serial));
         faults.Before = operation => operation.Name == "commit" ? Released.Task : Task.CompletedTask;
@@ -514,6 +524,7 @@ public sealed class EventOrderTests : EventTest
     [Fact]
     public async Task A_repeated_event_is_routed_only_if_it_has_never_had_a_run()
     {
+        await StartNodeAsync();
         var early = new IridiumEvent("go", 1) { Id = "1" };
         await Client.PublishAsync(early);
         await DeployAsync("app", HandlerOf("got", Serial));
@@ -531,6 +542,7 @@ public sealed class EventOrderTests : EventTest
     [Fact]
     public async Task A_handled_event_goes_with_its_runs_and_leaves_its_id_but_a_failed_one_stays()
     {
+        await StartNodeAsync();
         await DeployAsync("app", Sync);
         var handled = new IridiumEvent("sync", "good");
         await Client.PublishAsync(handled);

@@ -7,7 +7,11 @@ using static Iridium.Tests.TestNode;
 
 namespace Iridium.Actors.Tests.Events;
 
-/// <summary>A node whose scripts note what their handlers get.</summary>
+/// <summary>A tenant whose scripts note what their handlers get.</summary>
+/// <remarks>
+/// It is on the shared node. A test that needs <see cref="Host"/> or <see cref="Database"/> begins with
+/// <see cref="StartNodeAsync"/> or <see cref="RestartWithClockAsync"/>, and then uses that node's default tenant.
+/// </remarks>
 public abstract class EventTest : IAsyncLifetime
 {
     private protected static readonly string Never = TestStore.Time(seconds: 100_000_000_000);
@@ -38,26 +42,39 @@ public abstract class EventTest : IAsyncLifetime
             note("open")
         """;
 
-    private protected TestStore Database { get; } = new();
+    private TestTenant? _tenant;
+    private TestNode? _node;
+    private TestStore? _store;
+
     private protected ConcurrentQueue<string> Notes { get; } = [];
     private protected TaskCompletionSource Released { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private protected TestNode Host { get; private set; } = null!;
+    private protected TestNode Host => _node ?? throw NoOwnNode();
+    private protected TestStore Database => _store ?? throw NoOwnNode();
+
+    private protected TestTenant Tenant =>
+        _node is null ? _tenant! : throw new InvalidOperationException("The test has left the shared node.");
 
     private protected sealed record Priced(decimal UnitPrice, DateTimeOffset Due);
 
-    private protected IridiumClient Client => Host.Client;
+    private protected IridiumClient Client => _node?.Client ?? Tenant.Client;
 
-    public Task InitializeAsync() => StartNodeAsync(faults: null);
+    public virtual async Task InitializeAsync() => _tenant = await TestTenant.CreateAsync(AddFunctions);
 
     public async Task DisposeAsync()
     {
         Released.TrySetResult();
-        await Host.DisposeAsync();
-        Database.Dispose();
+        if (_tenant is not null)
+            await _tenant.DisposeAsync();
+        await StopNodeAsync();
+        _store?.Dispose();
     }
 
-    private protected async Task StartNodeAsync(FaultyStore? faults, TimeProvider? time = null) =>
-        Host = await StartAsync(
+    /// <summary>Starts a node of the test's own, after it has stopped any earlier one.</summary>
+    private protected async Task StartNodeAsync(FaultyStore? faults = null, TimeProvider? time = null)
+    {
+        await StopNodeAsync();
+        _store ??= new TestStore();
+        _node = await StartAsync(
             Database.Location,
             configure: options => options.Node.PublicUrl = "https://example.com",
             build: iridium =>
@@ -65,23 +82,14 @@ public abstract class EventTest : IAsyncLifetime
                 faults?.Install(iridium, Database.Location);
                 if (time is not null)
                     iridium.Services.AddSingleton(time);
-                iridium
-                    .AddEvent<Priced>("priced")
-                    .AddHostFunctions(host =>
-                        host.Add("note", (string text) => Notes.Enqueue(text))
-                            .Add("relay", (string type) => PublishAsync(type))
-                            .Add("tell", async (string name) =>
-                                $"{await Client.GetProgram("app", "b").SendAsync(name, [])}"
-                            )
-                            .Add("wait", () => Released.Task)
-                    );
+                iridium.AddEvent<Priced>("priced").AddHostFunctions(AddFunctions);
             }
         );
+    }
 
     private protected async Task<FaultyStore> RestartWithFaultsAsync()
     {
         var faults = new FaultyStore();
-        await Host.DisposeAsync();
         await StartNodeAsync(faults);
         return faults;
     }
@@ -89,7 +97,6 @@ public abstract class EventTest : IAsyncLifetime
     private protected async Task<FakeTimeProvider> RestartWithClockAsync()
     {
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
-        await Host.DisposeAsync();
         await StartNodeAsync(faults: null, time);
         return time;
     }
@@ -103,11 +110,11 @@ public abstract class EventTest : IAsyncLifetime
 
     private protected long Alive() => Database.Scalar("SELECT COUNT(*) FROM iridium_program WHERE ended_at IS NULL");
 
-    private protected Task<ProgramHandle> DeployAsync(
-        string name,
-        string source,
-        string tenant = ProgramId.DefaultTenant
-    ) => Host.DeployAsync(name, Prelude + source, tenant);
+    private protected Task<ProgramHandle> DeployAsync(string name, string source) =>
+        _node?.DeployAsync(name, Prelude + source) ?? Tenant.DeployAsync(name, Prelude + source);
+
+    private protected Task<ProgramHandle> DeployAsync(string name, string source, string tenant) =>
+        Host.DeployAsync(name, Prelude + source, tenant);
 
     private protected Task PublishAsync(string type, object? data = null, string? subject = null) =>
         Client.PublishAsync(new IridiumEvent(type, data) { Subject = subject });
@@ -127,4 +134,14 @@ public abstract class EventTest : IAsyncLifetime
         Assert.Equal(expected, Notes);
         Notes.Clear();
     }
+
+    private static InvalidOperationException NoOwnNode() => new($"Begin the test with {nameof(StartNodeAsync)}.");
+
+    private ValueTask StopNodeAsync() => _node?.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    private void AddFunctions(HostFunctions host) =>
+        host.Add("note", (string text) => Notes.Enqueue(text))
+            .Add("relay", (string type) => PublishAsync(type))
+            .Add("tell", async (string name) => $"{await Client.GetProgram("app", "b").SendAsync(name, [])}")
+            .Add("wait", () => Released.Task);
 }

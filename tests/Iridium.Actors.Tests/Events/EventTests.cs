@@ -11,6 +11,7 @@ public sealed class EventTests : EventTest
     [Fact]
     public async Task Each_handler_of_each_deployment_gets_an_event_once_in_an_instance_that_ends()
     {
+        await StartNodeAsync();
         const string Source = """
             @on("ticket.*")
             @on("ticket.created")
@@ -95,6 +96,7 @@ public sealed class EventTests : EventTest
     [InlineData("terminate", "open,begin next,end next")]
     public async Task A_serial_failure_holds_only_its_instance_until_it_is_closed(string remedy, string then)
     {
+        await StartNodeAsync();
         ProgramHandle held = Client.GetProgram("app", "a");
         await DeployAsync("app", Sync);
         await PublishAsync("sync", "bad", "a");
@@ -127,6 +129,7 @@ public sealed class EventTests : EventTest
     [InlineData(true)]
     public async Task The_instance_of_a_failed_event_stays_until_it_is_dismissed_or_retried(bool retries)
     {
+        await StartNodeAsync();
         const string Source = "@on('job')\ndef work(event): note(f'{1 // 0}')";
         await DeployAsync("app", Source);
         await PublishAsync("job");
@@ -147,6 +150,7 @@ public sealed class EventTests : EventTest
     [InlineData("limit")]
     public async Task An_event_that_waits_for_room_follows_as_soon_as_there_is_some(string cause)
     {
+        await StartNodeAsync();
         await DeployAsync("app", "@on('go', per='subject')\ndef go(event): note(event.subject)");
         await Host.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 1 });
         await PublishAsync("go", null, "a");
@@ -169,6 +173,7 @@ public sealed class EventTests : EventTest
     [Fact]
     public async Task Events_wait_for_a_quota_or_a_suspension_and_ended_instances_take_no_room()
     {
+        await StartNodeAsync();
         await DeployAsync("app", "@on('go', per='subject')\ndef go(event): note(event.subject)");
         await Host.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 1 });
         await PublishAsync("go", null, "a");
@@ -196,6 +201,7 @@ public sealed class EventTests : EventTest
     [InlineData("@on('go', per='subject', serial=True)\nasync def first(event): wait()", "an earlier event")]
     public async Task An_event_stays_outside_while_code_that_can_still_fail_blocks(string blocking, string reason)
     {
+        await StartNodeAsync();
         string source = $"{Prelude}{blocking}\n@on('go', per='subject')\ndef second(event): note('second')";
         await Client.DeployAsync("app", new(source, "app.py"), new DeployOptions { SkipPlan = true });
         await PublishAsync("go");
@@ -209,6 +215,7 @@ public sealed class EventTests : EventTest
     [Fact]
     public async Task Top_level_code_that_fails_after_a_host_call_does_not_end_the_pause_of_its_event()
     {
+        await StartNodeAsync();
         string source = $"{Prelude}wait()\n1 // 0\n@on('go', per='subject')\ndef go(event): pass";
         await Client.DeployAsync("app", new(source, "app.py"), new DeployOptions { SkipPlan = true });
         await PublishAsync("go");
@@ -223,6 +230,7 @@ public sealed class EventTests : EventTest
     [Fact]
     public async Task The_backlog_of_an_instance_loses_its_due_times_and_follows_in_order()
     {
+        await StartNodeAsync();
         await DeployAsync("app", Sync);
         string[] subjects = ["a", "b", "c"];
         await Task.WhenAll(subjects.Select(subject => PublishAsync("sync", "bad", subject)));
@@ -242,6 +250,7 @@ public sealed class EventTests : EventTest
     [Fact]
     public async Task An_event_does_not_wait_for_the_serial_handler_of_an_erased_instance()
     {
+        await StartNodeAsync();
         await DeployAsync("app", Sync);
         await PublishAsync("sync", "slow", "a");
         await NotesAsync("begin slow");
@@ -256,6 +265,7 @@ public sealed class EventTests : EventTest
     [Fact]
     public async Task A_refusal_that_precedes_a_wake_up_postpones_nothing()
     {
+        await StartNodeAsync();
         await DeployAsync("app", Sync);
         await PublishAsync("sync", "slow", "a");
         await PublishAsync("sync", "next", "a");
@@ -285,6 +295,7 @@ public sealed class EventTests : EventTest
     [InlineData("deployment")]
     public async Task No_transaction_deletes_more_than_a_page_of_events(string deleted)
     {
+        await StartNodeAsync();
         FaultyStore faults = await RestartWithFaultsAsync();
         await DeployAsync("app", Sync);
         await DeployAsync("app-2", Sync);
@@ -328,6 +339,7 @@ public sealed class EventTests : EventTest
     [Fact]
     public async Task An_event_whose_publisher_has_given_up_does_not_wait_for_a_slow_store()
     {
+        await StartNodeAsync();
         FaultyStore faults = await RestartWithFaultsAsync();
         await DeployAsync("app", "@on('go', per='subject')\ndef go(event): note(event.data)");
         faults.Before = operation => operation.Name == "publish" ? Released.Task : Task.CompletedTask;
@@ -347,6 +359,7 @@ public sealed class EventTests : EventTest
     [Fact]
     public async Task An_event_waits_while_the_top_level_code_fails()
     {
+        await StartNodeAsync();
         const string Source = "@on('go', per='subject')\ndef go(event): note('go')\n";
         await Client.DeployAsync(
             "app",
@@ -369,6 +382,7 @@ public sealed class EventTests : EventTest
     [InlineData("def ping(event): note('x'); tell('again')\ndef again(): publish('ping')")]
     public async Task A_loop_ends_in_a_failure_that_names_it(string handler)
     {
+        await StartNodeAsync();
         ProgramHandle program = await DeployAsync("app", $"@on('ping', per='subject')\n{handler}");
 
         await PublishAsync("ping");
@@ -400,6 +414,7 @@ public sealed class EventTests : EventTest
     [Fact]
     public async Task A_loop_ends_although_it_leads_through_a_version_without_handlers()
     {
+        await StartNodeAsync();
         const string Plain = """
             import host
             from iridium import call, send
@@ -420,6 +435,7 @@ public sealed class EventTests : EventTest
     [Fact]
     public async Task A_loop_through_top_level_code_ends()
     {
+        await StartNodeAsync();
         string source = $"{Prelude}publish('ping')\n@on('ping')\ndef ping(event): pass";
         await Client.DeployAsync("app", new(source, "app.py"), new DeployOptions { SkipPlan = true });
 
@@ -452,7 +468,7 @@ public sealed class EventTests : EventTest
             "ValueError",
             (await Assert.ThrowsAsync<UncaughtException>(() => program.Call("go", "webhook.x"))).Type
         );
-        await Host.Tenants.SetGrantsAsync(ProgramId.DefaultTenant, new Grants { CallPrograms = false });
+        await Tenant.SetGrantsAsync(new Grants { CallPrograms = false });
         Assert.Equal(
             "PermissionError",
             (await Assert.ThrowsAsync<UncaughtException>(() => program.Call("go", "made"))).Type
@@ -462,6 +478,7 @@ public sealed class EventTests : EventTest
     [Fact]
     public async Task A_declared_event_has_typed_data_and_an_unknown_one_gets_a_warning()
     {
+        await StartNodeAsync();
         const string Source = """
             from host import Priced
             @on("priced")
@@ -499,6 +516,7 @@ public sealed class EventTests : EventTest
     [InlineData("import other", "only the main module")]
     public async Task A_subscription_that_would_not_work_is_an_error(string source, string message)
     {
+        await StartNodeAsync();
         const string Other = "import iridium\n@iridium.on('a')\ndef f(event): pass";
 
         CompilationResult compiled = await Client.CompileAsync(Source(Prelude + source, "app.py", ("other", Other)));
@@ -509,6 +527,7 @@ public sealed class EventTests : EventTest
     [Fact]
     public async Task Waiting_events_are_charged_and_move_with_their_tenant_and_go_with_what_they_are_for()
     {
+        await StartNodeAsync();
         await DeployAsync("app", Sync, "source");
         IridiumClient source = Client.ForTenant("source");
         IridiumClient target = Client.ForTenant("target");
@@ -546,6 +565,7 @@ public sealed class EventTests : EventTest
     [Fact]
     public async Task A_tenant_that_would_store_too_much_cannot_publish()
     {
+        await StartNodeAsync();
         await DeployAsync("app", Sync);
         await Host.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxStoredBytes = 1_000_000 });
 
@@ -559,6 +579,7 @@ public sealed class EventTests : EventTest
     [InlineData("'go', per='subject'")]
     public async Task During_a_canary_each_event_gets_the_handlers_of_exactly_one_version(string form)
     {
+        await StartNodeAsync();
         const string Source = "@on('go')\ndef old(event): note(f'{event.id} old {info().version}')";
         await DeployAsync("app", Source);
         await Client.DeployAsync(

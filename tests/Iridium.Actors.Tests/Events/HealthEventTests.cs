@@ -28,6 +28,7 @@ public sealed class HealthEventTests : EventTest
     [Fact]
     public async Task A_group_reports_its_first_open_failure_and_a_deployment_the_end_of_its_last()
     {
+        await StartNodeAsync();
         ProgramHandle seen = await DeployAsync("app", App + Watcher);
         await DeployAsync("pager", Watcher);
         await Assert.ThrowsAsync<Palladium.UncaughtException>(() => seen.Call("first"));
@@ -60,6 +61,7 @@ public sealed class HealthEventTests : EventTest
     [Fact]
     public async Task A_failed_handler_stays_open_after_the_end_of_its_instance()
     {
+        await StartNodeAsync();
         ProgramHandle program = await DeployAsync("app", Sync);
         await PublishAsync("sync", "bad");
         await RunsAsync(RunStatus.Failed, 1);
@@ -76,6 +78,7 @@ public sealed class HealthEventTests : EventTest
     [InlineData(", per='subject'")]
     public async Task Top_level_code_is_failing_while_events_wait_for_it(string form)
     {
+        await StartNodeAsync();
         string source = $"@on('go'{form})\ndef go(event): pass\ndef ping(): pass\n";
         await Client.DeployAsync("app", new($"{Prelude}{source}1 // 0", "app.py"), new() { SkipPlan = true });
         await Assert.ThrowsAsync<Palladium.UncaughtException>(() => Client.GetProgram("app", "c").Call("ping"));
@@ -97,6 +100,7 @@ public sealed class HealthEventTests : EventTest
     [Fact]
     public async Task A_group_with_an_open_failure_does_not_expire()
     {
+        await StartNodeAsync();
         await DeployAsync("app", App);
         ProgramHandle failed = await FailAsync("a", "first");
         await SweepAsync();
@@ -133,6 +137,7 @@ public sealed class HealthEventTests : EventTest
     [Fact]
     public async Task Nobody_else_can_publish_them()
     {
+        await StartNodeAsync();
         ProgramHandle forger = await DeployAsync("app", App + $"def forge(): publish('{HealthEvent.Failing}')");
         await DeployAsync("pager", Watcher);
         await Assert.ThrowsAsync<ArgumentException>(() => PublishAsync(HealthEvent.Recovered));
@@ -161,6 +166,7 @@ public sealed class HealthEventTests : EventTest
     [Fact]
     public async Task A_deployment_that_is_imported_with_an_open_failure_recovers()
     {
+        await StartNodeAsync();
         await DeployAsync("app", App);
         await FailAsync("a", "first");
         using var archive = new MemoryStream();
@@ -176,6 +182,7 @@ public sealed class HealthEventTests : EventTest
     [Fact]
     public async Task The_handler_gets_each_in_order_after_its_absence_an_exception_and_a_crash()
     {
+        await StartNodeAsync();
         await Host.DisposeAsync();
         await using (TestNode first = await StartWithHandlerAsync(_ => Task.CompletedTask))
         {
@@ -183,7 +190,7 @@ public sealed class HealthEventTests : EventTest
             await first.Client.GetProgram("app").Call("ping");
             await Until(() => Database.Count("iridium_store WHERE has_health_handler") == 1);
         }
-        await StartNodeAsync(faults: null);
+        await StartNodeAsync();
         await (await FailAsync("a", "first")).DismissFailuresAsync();
         await SweepAsync();
         await Host.DisposeAsync();
@@ -219,6 +226,7 @@ public sealed class HealthEventTests : EventTest
     [Fact]
     public async Task Events_for_a_handler_that_is_gone_for_good_are_bounded()
     {
+        await StartNodeAsync();
         await DeployAsync("app", App);
         Database.Execute("UPDATE iridium_store SET has_health_handler = TRUE");
         Database.Execute(

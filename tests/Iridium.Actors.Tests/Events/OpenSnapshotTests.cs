@@ -8,6 +8,8 @@ public sealed class OpenSnapshotTests : EventTest
 {
     private const int Events = 2000;
 
+    public override Task InitializeAsync() => StartNodeAsync();
+
     [PostgreSqlFact]
     public Task No_plan_of_an_event_reads_the_rows_of_the_events_before_it() => CheckAsync("@on('go', per='subject')");
 

@@ -21,6 +21,8 @@ public sealed class PackedInstanceTests : EventTest
 
     private ProgramStore Store => Host.Services.Session.Store!;
 
+    public override Task InitializeAsync() => StartNodeAsync();
+
     [Theory]
     [InlineData("pass")]
     [InlineData("print('x'); note('a'); note('b')")]

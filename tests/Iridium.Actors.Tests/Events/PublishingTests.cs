@@ -8,6 +8,8 @@ public sealed class PublishingTests : EventTest
 {
     private ProgramStore Store => Host.Services.Session.Store!;
 
+    public override Task InitializeAsync() => StartNodeAsync();
+
     [Fact]
     public async Task A_batch_takes_one_transaction_and_keeps_its_order()
     {

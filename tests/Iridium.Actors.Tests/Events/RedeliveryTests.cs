@@ -52,6 +52,7 @@ public sealed class RedeliveryTests : EventTest
     [Theory, InlineData("", 3), InlineData(PerSubject, 3), InlineData(PerSubject + ", serial=True", 1)]
     public async Task Failed_runs_start_anew_only_on_request_and_under_their_new_name(string form, int failed)
     {
+        await StartNodeAsync();
         await DeployAsync("app", Handler("copy", form, "1 / 0"));
         await PublishAllAsync("1", "2", "3");
         await RunsAsync(RunStatus.Failed, failed);

@@ -25,6 +25,7 @@ public sealed class RunLifetimeTests : EventTest
     [InlineData("link(ring)", RunStatus.Succeeded)]
     public async Task Failed_runs_and_links_take_no_room(string body, RunStatus status)
     {
+        await StartNodeAsync();
         await DeployAsync("app", $"from iridium import link\ndef ring(): pass\n@on('go')\ndef go(event): {body}");
         await Host.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 1 });
 
@@ -40,6 +41,7 @@ public sealed class RunLifetimeTests : EventTest
     [InlineData(true, 1)]
     public async Task Only_an_operator_imports_programs_that_take_no_room(bool isOperator, int dormant)
     {
+        await StartNodeAsync();
         await DeployAsync("app", "@on('go')\ndef go(event): 1 / 0");
         await PublishAsync("go");
         await Until(() => Database.Count("iridium_program WHERE is_dormant") == 1);
@@ -58,6 +60,7 @@ public sealed class RunLifetimeTests : EventTest
     [InlineData(true)]
     public async Task A_run_that_has_failed_before_a_restore_starts_anew_once(bool isPointAfterIt)
     {
+        await StartNodeAsync();
         ProgramHandle app = await DeployAsync("app", Closing);
         await PublishAsync("go", 1);
         await NotesAsync("1");
@@ -80,6 +83,7 @@ public sealed class RunLifetimeTests : EventTest
     [Fact]
     public async Task A_restore_does_not_let_events_pass_a_failed_serial_handler()
     {
+        await StartNodeAsync();
         ProgramHandle app = await DeployAsync("app", Sync);
         await app.StartAsync();
         long before = Database.Count("iridium_journal");
@@ -99,6 +103,7 @@ public sealed class RunLifetimeTests : EventTest
     [Fact]
     public async Task A_run_that_starts_anew_does_not_replace_one_of_an_earlier_instance()
     {
+        await StartNodeAsync();
         ProgramHandle app = await DeployAsync("app", Sync);
 
         foreach (int round in (int[])[1, 2])
@@ -117,6 +122,7 @@ public sealed class RunLifetimeTests : EventTest
     [Fact]
     public async Task Disabling_dismisses_a_failure_that_has_outlived_its_instance()
     {
+        await StartNodeAsync();
         await DeployAsync("app", Closing);
         await PublishAsync("go", 0, "a");
         await PublishAsync("close", null, "a");
@@ -136,6 +142,7 @@ public sealed class RunLifetimeTests : EventTest
     [InlineData("link(ring); asyncio.create_task(asyncio.sleep(3600))")]
     public async Task Timers_and_tasks_take_room(string body)
     {
+        await StartNodeAsync();
         const string Ring = "from iridium import link, schedule\ndef ring(): pass";
         await DeployAsync("app", $"{Ring}\n@on('go')\nasync def go(event): {body}");
         await Host.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 1 });
@@ -181,6 +188,7 @@ public sealed class RunLifetimeTests : EventTest
     [InlineData(true)]
     public async Task A_failed_run_outlives_the_end_of_its_instance_until_it_is_dismissed(bool hasSuccessor)
     {
+        await StartNodeAsync();
         ProgramHandle app = await DeployAsync("app", Closing);
         await PublishAsync("go", 0);
         await CloseAsync(subject: null);
@@ -200,6 +208,7 @@ public sealed class RunLifetimeTests : EventTest
     [Fact]
     public async Task The_instance_of_a_plain_handler_leaves_with_its_event()
     {
+        await StartNodeAsync();
         await DeployAsync("app", "@on('go')\ndef go(event): print(event.data)");
         await PublishAsync("go", "Ockham Park", "lovelace");
         await RunsAsync(RunStatus.Succeeded, 1);
@@ -214,6 +223,7 @@ public sealed class RunLifetimeTests : EventTest
     [Fact]
     public async Task The_child_of_a_plain_handler_keeps_the_event_by_which_an_erasure_finds_it()
     {
+        await StartNodeAsync();
         const string Rules = """
             import child
             from iridium import start
@@ -243,6 +253,7 @@ public sealed class RunLifetimeTests : EventTest
     [Fact]
     public async Task An_erasure_finds_the_children_of_an_instance_that_has_expired()
     {
+        await StartNodeAsync();
         const string Rules = """
             import child
             from iridium import start
@@ -267,6 +278,7 @@ public sealed class RunLifetimeTests : EventTest
     [InlineData(", per='subject'")]
     public async Task An_erasure_finds_the_descendants_of_children_that_have_expired(string form)
     {
+        await StartNodeAsync();
         string rules = $"""
             import child
             from iridium import start
@@ -327,6 +339,7 @@ public sealed class RunLifetimeTests : EventTest
     [Fact]
     public async Task A_deleted_tenant_acknowledges_no_event()
     {
+        await StartNodeAsync();
         await DeployAsync("app", Closing, "gone");
         await Host.Tenants.DeleteAsync("gone");
 

@@ -31,11 +31,10 @@ public sealed class HttpClientsTests
         await using StreamWriter keepsServing = peer.StandardInput;
         int port = int.Parse(await ReadLineAsync());
         string[][] expected = JsonSerializer.Deserialize<string[][]>(await ReadLineAsync())!;
-        using var store = new TestStore();
-        await using TestNode node = await TestNode.StartAsync(store.Location);
-        await node.Tenants.SetGrantsAsync("acme", new Grants { PrivateHosts = ["127.0.0.1", "localhost"] });
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        await tenant.SetGrantsAsync(new Grants { PrivateHosts = ["127.0.0.1", "localhost"] });
         string source = await File.ReadAllTextAsync(Path.Combine(Folder, "http_calls.py"));
-        ProgramHandle calls = await node.DeployAsync("calls", source, "acme");
+        ProgramHandle calls = await tenant.DeployAsync("calls", source);
 
         List<string> differences = [];
         foreach ((int seed, string[] real) in seeds.Zip(expected))

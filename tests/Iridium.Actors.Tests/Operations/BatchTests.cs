@@ -33,22 +33,27 @@ public sealed class BatchTests : IAsyncLifetime
 
     private readonly TestStore _store = new();
     private readonly FaultyStore _faults = new();
-    private TestNode _node = null!;
 
-    private IridiumJobs Jobs => _node.Client.Jobs;
+    // A test has either a node of its own or a tenant on the shared node.
+    private TestNode _node = null!;
+    private TestTenant _tenant = null!;
+
+    private IridiumClient Client => _tenant?.Client ?? _node.Client;
+
+    private IridiumJobs Jobs => Client.Jobs;
 
     public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync()
     {
-        await _node.DisposeAsync();
+        await (_tenant?.DisposeAsync() ?? _node.DisposeAsync());
         _store.Dispose();
     }
 
     [Fact]
     public async Task A_call_reaches_each_match_once_and_keeps_each_outcome()
     {
-        await StartAsync(40);
+        await CreateTenantAsync(40);
         Batch batch = Note with { Where = "cents % 3 == 0", IdempotencyKey = "first" };
 
         BatchPreview preview = await Jobs.PreviewAsync(batch);
@@ -70,15 +75,16 @@ public sealed class BatchTests : IAsyncLifetime
         Assert.Equal(("order/3", "ValueError: no notes"), (failed.Program, failed.Detail));
         Assert.Equal("6 False 1", await StateAsync(6));
         Assert.Equal("7 False 0", await StateAsync(7));
+        await using TestTenant other = await TestTenant.CreateAsync();
         await Assert.ThrowsAsync<JobNotFoundException>(() =>
-            _node.Client.ForTenant("other").Jobs.ListOutcomesAsync(job.Id).ToListAsync().AsTask()
+            other.Client.Jobs.ListOutcomesAsync(job.Id).ToListAsync().AsTask()
         );
     }
 
     [Fact]
     public async Task A_key_cannot_be_used_again_with_other_filters()
     {
-        await StartAsync(2);
+        await CreateTenantAsync(2);
         Batch batch = Note with { Programs = ["order/0"], IdempotencyKey = "first" };
         await Jobs.StartAsync(batch);
 
@@ -104,8 +110,8 @@ public sealed class BatchTests : IAsyncLifetime
     [Fact]
     public async Task A_tenant_that_stores_too_much_can_delete_by_a_filter()
     {
-        await StartAsync(4);
-        await _node.Tenants.SetLimitsAsync(_node.Client.Tenant, new TenantLimits { MaxStoredBytes = 1 });
+        await CreateTenantAsync(4);
+        await _tenant.SetLimitsAsync(new TenantLimits { MaxStoredBytes = 1 });
         await TestNode.Until(async () => await Record.ExceptionAsync(() => StateAsync(0)) is QuotaExceededException);
 
         JobDescription job = await Jobs.StartAsync(new Batch(JobAction.Delete, Orders) { Where = "cents > 1" });
@@ -145,7 +151,7 @@ public sealed class BatchTests : IAsyncLifetime
 
         Assert.Equal("Completed 2 0 1", await EndOfAsync(job));
         Assert.Equal("1 True 0", await StateAsync(1));
-        Assert.Equal(1, await _node.Client.CountProgramsAsync());
+        Assert.Equal(1, await Client.CountProgramsAsync());
         Assert.Equal(0, _store.Count("iridium_tombstone"));
         Assert.Equal(3, await Jobs.ListOutcomesAsync(job.Id).CountAsync());
     }
@@ -187,9 +193,7 @@ public sealed class BatchTests : IAsyncLifetime
             "Completed 1 0 0",
             await RunAsync(new Batch(JobAction.Cancel, Orders with { Status = ProgramStatus.Waiting }))
         );
-        var cancelled = await Assert.ThrowsAnyAsync<PythonException>(() =>
-            _node.Client.GetResultAsync<object?>(waiting)
-        );
+        var cancelled = await Assert.ThrowsAnyAsync<PythonException>(() => Client.GetResultAsync<object?>(waiting));
         Assert.Contains("CancelledError", cancelled.Message);
 
         Assert.Equal("Completed 0 1 0", await RunAsync(Note with { Programs = ["order/4", "order/none"] }));
@@ -197,7 +201,7 @@ public sealed class BatchTests : IAsyncLifetime
         Assert.Equal("4 False 0", await StateAsync(4));
 
         Assert.Equal("Completed 4 0 0", await RunAsync(new Batch(JobAction.Terminate, Orders) { Where = "cents > 1" }));
-        Assert.Equal(4, await _node.Client.CountProgramsAsync(Orders with { Status = ProgramStatus.Terminated }));
+        Assert.Equal(4, await Client.CountProgramsAsync(Orders with { Status = ProgramStatus.Terminated }));
         Assert.Equal(2, (await Jobs.PreviewAsync(new Batch(JobAction.Terminate, Orders))).Count);
         Assert.Empty((await _node.Cluster.VerifyStoreAsync()).Findings);
 
@@ -209,10 +213,10 @@ public sealed class BatchTests : IAsyncLifetime
     [Fact]
     public async Task A_batch_leaves_out_the_programs_that_are_created_after_its_start()
     {
-        await StartAsync(40);
+        await CreateTenantAsync(40);
 
         Assert.Equal("Completed 40 0 0", await RunAsync(new Batch(JobAction.Call, Orders) { Function = "spread" }));
-        Assert.Equal(80, await _node.Client.CountProgramsAsync(Orders));
+        Assert.Equal(80, await Client.CountProgramsAsync(Orders));
     }
 
     [Fact]
@@ -227,7 +231,7 @@ public sealed class BatchTests : IAsyncLifetime
         Assert.Equal(new JobOutcome("order/0", JobOutcomeStatus.Succeeded, "It would return -1."), notes.Trials[0]);
         Assert.Equal(new JobOutcome("order/3", JobOutcomeStatus.Failed, "ValueError: no notes"), notes.Trials[3]);
         Assert.Contains("place() of 'order/z1'", spread.Trials[1].Detail);
-        Assert.Equal(4, await _node.Client.CountProgramsAsync(Orders));
+        Assert.Equal(4, await Client.CountProgramsAsync(Orders));
         Assert.Equal("0 False 0", await StateAsync(0));
         Assert.Empty(await Jobs.ListAsync());
     }
@@ -236,7 +240,7 @@ public sealed class BatchTests : IAsyncLifetime
     [Trait("Category", "Long")]
     public async Task A_bad_batch_is_rejected_and_a_filter_that_loops_fails_its_job()
     {
-        await StartAsync(1);
+        await CreateTenantAsync(1);
         var delete = new Batch(JobAction.Delete, Orders);
 
         var invalid = await Assert.ThrowsAsync<InvalidScriptException>(() =>
@@ -254,7 +258,7 @@ public sealed class BatchTests : IAsyncLifetime
 
         Assert.Equal(1, invalid.Errors[0].Line);
         Assert.Equal("Completed 0 0 0", await RunAsync(delete with { Programs = [] }));
-        await _node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxFuelPerCall = 100_000 });
+        await _tenant.SetLimitsAsync(new TenantLimits { MaxFuelPerCall = 100_000 });
         Batch loops = delete with { Where = "all(True for _ in iter(int, 1))" };
         Assert.Equal(SearchStatus.OutOfFuel, (await Jobs.PreviewAsync(loops)).Search!.Status);
         Assert.Equal("Failed 0 0 0", await RunAsync(loops));
@@ -273,7 +277,7 @@ public sealed class BatchTests : IAsyncLifetime
         Assert.Equal("99 False 0", await StateAsync(99));
 
         await RunAsync(new Batch(JobAction.Delete, Orders) { Programs = ["order/177"] });
-        await _node.Client.DeleteDeploymentAsync("order");
+        await Client.DeleteDeploymentAsync("order");
         Assert.Empty(_store.Search("secret-note"));
         Assert.Equal(0, _store.Count("iridium_outcome"));
     }
@@ -331,18 +335,18 @@ public sealed class BatchTests : IAsyncLifetime
 
         foreach (ProgramQuery query in queries)
         {
-            List<ProgramDescription> listed = await _node.Client.ListProgramsAsync(query).ToListAsync();
+            List<ProgramDescription> listed = await Client.ListProgramsAsync(query).ToListAsync();
             Assert.Equal(keys, string.Join(' ', listed.Select(program => program.Id.Key)));
             for (int index = 0; index < listed.Count; index++)
             {
                 ProgramQuery rest = query with { After = query.PositionOf(listed[index]) };
                 Assert.Equal(
                     listed.Skip(index + 1).Select(program => program.Id),
-                    await _node.Client.ListProgramsAsync(rest).Select(program => program.Id).ToListAsync()
+                    await Client.ListProgramsAsync(rest).Select(program => program.Id).ToListAsync()
                 );
             }
         }
-        Assert.Throws<ArgumentException>(() => _node.Client.ListProgramsAsync(all with { After = "order/1" }));
+        Assert.Throws<ArgumentException>(() => Client.ListProgramsAsync(all with { After = "order/1" }));
     }
 
     [Fact]
@@ -352,14 +356,14 @@ public sealed class BatchTests : IAsyncLifetime
         _faults.Before = read => read.Subject is ProgramQuery ? Program(0).Call("pay") : Task.CompletedTask;
         _faults.After = read => read.Subject is ProgramQuery ? UntilGoneAsync() : Task.CompletedTask;
 
-        var idle = _node.Client.ListProgramsAsync(Orders with { Status = ProgramStatus.Idle });
+        var idle = Client.ListProgramsAsync(Orders with { Status = ProgramStatus.Idle });
 
         Assert.Single(await idle.ToListAsync());
 
         Task UntilGoneAsync() => TestNode.Until(Program(0), program => program.Node is null);
     }
 
-    private ProgramHandle Program(int key) => _node.Client.GetProgram("order", $"{key}");
+    private ProgramHandle Program(int key) => Client.GetProgram("order", $"{key}");
 
     private Task<string> StateAsync(int key) => Program(key).Call<string>("state");
 
@@ -374,7 +378,12 @@ public sealed class BatchTests : IAsyncLifetime
     private Task UntilPassivatedAsync() =>
         TestNode.Until(() => _store.Scalar("SELECT COUNT(*) FROM iridium_program WHERE owner IS NOT NULL") == 0);
 
-    /// <summary>Starts a node with orders whose amounts are their keys.</summary>
+    private async Task CreateTenantAsync(int orders)
+    {
+        _tenant = await TestTenant.CreateAsync();
+        await PlaceAsync(orders);
+    }
+
     private async Task StartAsync(int orders, bool passivates = false)
     {
         _node = await TestNode.StartAsync(
@@ -383,9 +392,15 @@ public sealed class BatchTests : IAsyncLifetime
                 options.Node.PassivateAfter = passivates ? TimeSpan.FromMilliseconds(200) : TimeSpan.FromHours(1),
             build: iridium => _faults.Install(iridium, _store.Location)
         );
-        await _node.DeployAsync("order", Order);
-        await Task.WhenAll(Enumerable.Range(0, orders).Select(key => Program(key).Call("place", key)));
+        await PlaceAsync(orders);
         if (passivates)
             await UntilPassivatedAsync();
+    }
+
+    /// <summary>Places orders whose amounts are their keys.</summary>
+    private async Task PlaceAsync(int orders)
+    {
+        await Client.DeployAsync("order", TestNode.Source(Order, "order.py"));
+        await Task.WhenAll(Enumerable.Range(0, orders).Select(key => Program(key).Call("place", key)));
     }
 }

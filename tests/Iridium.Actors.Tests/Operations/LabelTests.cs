@@ -66,8 +66,8 @@ public sealed class LabelTests : IDisposable
     [Fact]
     public async Task Invalid_labels_change_nothing_and_valid_ones_are_exported()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        await node.DeployAsync("order", Order);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        await tenant.DeployAsync("order", Order);
         (string, object?)[][] invalid =
         [
             [("customer", "ada"), ("a b", "c")],
@@ -78,16 +78,16 @@ public sealed class LabelTests : IDisposable
         ];
 
         foreach ((string, object?)[] labels in invalid)
-            await Assert.ThrowsAsync<UncaughtException>(() => TagAsync(node, "1", labels));
-        await Assert.ThrowsAsync<ArgumentException>(() => FindAsync(node, ("#failure", "0")));
+            await Assert.ThrowsAsync<UncaughtException>(() => TagAsync(tenant, "1", labels));
+        await Assert.ThrowsAsync<ArgumentException>(() => FindAsync(tenant, ("#failure", "0")));
 
         var archive = new MemoryStream();
-        await node.Client.ExportAsync(archive);
+        await tenant.Client.ExportAsync(archive);
         archive.Position = 0;
-        IridiumClient copy = node.Client.ForTenant("copy");
-        await copy.ImportAsync(archive);
+        await using TestTenant copy = await TestTenant.CreateAsync();
+        await copy.Client.ImportAsync(archive);
         var query = new ProgramQuery { Labels = new Dictionary<string, string> { ["status"] = "new" } };
-        Assert.Equal(["status"], (await copy.ListProgramsAsync(query).SingleAsync()).Labels.Keys);
+        Assert.Equal(["status"], (await copy.Client.ListProgramsAsync(query).SingleAsync()).Labels.Keys);
     }
 
     private static Task TagAsync(ITestTenant tenant, string key, params (string, object?)[] labels) =>

@@ -27,8 +27,11 @@ public sealed class SearchTests : IDisposable
     [Fact]
     public async Task A_search_sees_passivated_programs_activates_none_and_is_charged()
     {
-        await using (TestNode first = await StartAsync())
+        await using (TestNode first = await TestNode.StartAsync(_store.Location))
+        {
+            await PlaceOrdersAsync(first.Client);
             await first.Client.GetProgram("order", "empty").StartAsync();
+        }
         await using TestNode node = await TestNode.StartAsync(_store.Location);
         long before = await FuelAsync(node);
 
@@ -53,30 +56,30 @@ public sealed class SearchTests : IDisposable
     [Fact]
     public async Task A_search_sees_active_programs_and_changes_only_its_copies()
     {
-        await using TestNode node = await StartAsync();
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        await PlaceOrdersAsync(tenant.Client);
 
-        Assert.Equal(["07"], (await SearchAsync(node, "items.pop() == 7")).Keys);
-        Assert.Equal(["08"], (await SearchAsync(node, "[item for item in items if item == 8]")).Keys);
-        Assert.Equal(["09"], (await SearchAsync(node, "info().key == '09' and count()")).Keys);
-        Assert.Equal(1, await node.Client.GetProgram("order", "07").Call<int>("count"));
-        Assert.Equal(
-            0,
-            (await node.Client.ForTenant("other").SearchProgramsAsync("True").LastAsync()).Progress.Examined
-        );
+        Assert.Equal(["07"], (await SearchAsync(tenant, "items.pop() == 7")).Keys);
+        Assert.Equal(["08"], (await SearchAsync(tenant, "[item for item in items if item == 8]")).Keys);
+        Assert.Equal(["09"], (await SearchAsync(tenant, "info().key == '09' and count()")).Keys);
+        Assert.Equal(1, await tenant.Client.GetProgram("order", "07").Call<int>("count"));
+        await using TestTenant other = await TestTenant.CreateAsync();
+        Assert.Equal(0, (await other.Client.SearchProgramsAsync("True").LastAsync()).Progress.Examined);
     }
 
     [Fact]
     public async Task A_bad_filter_is_rejected_with_its_position_and_a_search_ends_with_its_budget()
     {
-        await using TestNode node = await StartAsync();
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        await PlaceOrdersAsync(tenant.Client);
 
-        var invalid = await Assert.ThrowsAsync<InvalidScriptException>(() => SearchAsync(node, "cents > > 3"));
+        var invalid = await Assert.ThrowsAsync<InvalidScriptException>(() => SearchAsync(tenant, "cents > > 3"));
         Assert.Contains(":1:9", invalid.Message);
-        await Assert.ThrowsAsync<InvalidScriptException>(() => SearchAsync(node, "cents) or (True"));
+        await Assert.ThrowsAsync<InvalidScriptException>(() => SearchAsync(tenant, "cents) or (True"));
 
         var small = new SearchOptions { MaxFuel = 10_000_000 };
         (string[] keys, SearchProgress looped) = await SearchAsync(
-            node,
+            tenant,
             "cents != 2 or any(iter(int, 1))",
             options: small
         );
@@ -84,8 +87,8 @@ public sealed class SearchTests : IDisposable
         Assert.Equal((SearchStatus.OutOfFuel, "order/02"), (looped.Status, looped.Last));
         Assert.InRange(looped.Fuel, small.MaxFuel / 2, 2 * small.MaxFuel);
 
-        (string[] some, SearchProgress cut) = await SearchAsync(node, "True", options: new() { MaxBytes = 1 });
-        (string[] rest, _) = await SearchAsync(node, "True", new ProgramQuery { After = cut.Last });
+        (string[] some, SearchProgress cut) = await SearchAsync(tenant, "True", options: new() { MaxBytes = 1 });
+        (string[] rest, _) = await SearchAsync(tenant, "True", new ProgramQuery { After = cut.Last });
         Assert.Equal(SearchStatus.OutOfBytes, cut.Status);
         Assert.Equal(Enumerable.Range(0, Orders).Select(key => $"{key:00}"), some.Concat(rest));
     }
@@ -93,9 +96,10 @@ public sealed class SearchTests : IDisposable
     [Fact]
     public async Task A_cancelled_search_examines_no_further_program()
     {
-        await using TestNode node = await StartAsync();
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        await PlaceOrdersAsync(tenant.Client);
         using var cancellation = new CancellationTokenSource();
-        await using var updates = node.Client.SearchProgramsAsync("True").GetAsyncEnumerator(cancellation.Token);
+        await using var updates = tenant.Client.SearchProgramsAsync("True").GetAsyncEnumerator(cancellation.Token);
         Assert.True(await updates.MoveNextAsync());
         Assert.InRange(updates.Current.Progress.Examined, 1, Orders - 1);
 
@@ -108,26 +112,24 @@ public sealed class SearchTests : IDisposable
         (await (await node.Services.Session.GetAsync()).Tenants.FindAsync(ProgramId.DefaultTenant))!.Usage.Fuel;
 
     private static async Task<(string[] Keys, SearchProgress Progress)> SearchAsync(
-        TestNode node,
+        ITestTenant tenant,
         string filter,
         ProgramQuery? query = null,
         SearchOptions? options = null
     )
     {
-        List<SearchUpdate> updates = await node.Client.SearchProgramsAsync(filter, query, options).ToListAsync();
+        List<SearchUpdate> updates = await tenant.Client.SearchProgramsAsync(filter, query, options).ToListAsync();
         return ([.. updates.SelectMany(update => update.Matches).Select(match => match.Id.Key)], updates[^1].Progress);
     }
 
-    private async Task<TestNode> StartAsync()
+    private static async Task PlaceOrdersAsync(IridiumClient client)
     {
-        TestNode node = await TestNode.StartAsync(_store.Location);
-        await node.DeployAsync("order", Order);
+        await client.DeployAsync("order", TestNode.Source(Order, "order.py"));
         await Task.WhenAll(Enumerable.Range(0, Orders).Select(PlaceAsync));
-        return node;
 
         async Task PlaceAsync(int amount)
         {
-            ProgramHandle order = node.Client.GetProgram("order", $"{amount:00}");
+            ProgramHandle order = client.GetProgram("order", $"{amount:00}");
             await order.SendAsync("place", [amount]);
             await TestNode.Until(async () => await order.Call<int>("count") == 1);
         }

@@ -318,6 +318,7 @@ public sealed class SettingTests : EventTest
     [Fact]
     public async Task Versions_that_differ_only_in_values_share_their_image_and_its_base()
     {
+        await StartNodeAsync();
         await DeployWithAsync("TABLE = [n * n for n in range(5000)]\n" + Days);
         await SetAsync(("DAYS", 3));
 
@@ -328,6 +329,7 @@ public sealed class SettingTests : EventTest
     [Fact]
     public async Task Values_survive_a_restart_and_an_archive()
     {
+        await StartNodeAsync();
         await DeployWithAsync(Days, ("DAYS", 3));
         await ShowAsync();
         await RestartWithClockAsync();

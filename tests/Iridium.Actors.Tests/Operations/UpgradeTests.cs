@@ -289,15 +289,15 @@ public sealed class UpgradeTests : IDisposable
                 def stamp(): return [time.time(), random.random()]
                 """;
         int charges = 0;
-        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
-            iridium.AddHostFunctions(host => host.Add("charge", (string item, int cents) => ++charges))
+        await using TestTenant tenant = await TestTenant.CreateAsync(host =>
+            host.Add("charge", (string item, int cents) => ++charges)
         );
-        ProgramHandle shop = await node.DeployAsync("shop", Shop("1190"));
+        ProgramHandle shop = await tenant.DeployAsync("shop", Shop("1190"));
         foreach (string item in (string[])["tea", "jam"])
             await Task.WhenAll(shop.Call("stamp"), shop.Call("buy", item));
-        long fuel = (await node.Tenants.GetAsync(ProgramId.DefaultTenant))!.Usage.Fuel;
+        long fuel = (await tenant.DescribeAsync()).Usage.Fuel;
 
-        DeploymentPlan plan = await node
+        DeploymentPlan plan = await tenant
             .Client.GetDeploymentHandle("shop")
             .PlanAsync(TestNode.Source(Shop("1200 if item == 'tea' else 1190"), "shop.py"));
 
@@ -308,7 +308,7 @@ public sealed class UpgradeTests : IDisposable
         );
         Assert.Equal((2, 1), (charges, (await shop.DescribeAsync()).Version));
         Assert.True(plan.Fuel > 0);
-        Assert.Equal(fuel + plan.Fuel, (await node.Tenants.GetAsync(ProgramId.DefaultTenant))!.Usage.Fuel);
+        Assert.Equal(fuel + plan.Fuel, (await tenant.DescribeAsync()).Usage.Fuel);
     }
 
     [Theory]

@@ -30,8 +30,8 @@ public sealed class GrantTests : IDisposable
     [Fact]
     public async Task A_missing_grant_is_an_error_that_names_it_and_applies_to_active_programs()
     {
-        await using TestNode node = await StartAsync();
-        ProgramHandle app = await node.DeployAsync("app", Source, tenant: "acme", modules: Helper);
+        await using TestTenant tenant = await CreateTenantAsync();
+        ProgramHandle app = await tenant.DeployAsync("app", Source, Helper);
         Assert.Equal("sent", await app.Call<string>("begin"));
 
         var grants = new Grants
@@ -41,9 +41,9 @@ public sealed class GrantTests : IDisposable
             StartPrograms = false,
             EndPrograms = false,
         };
-        await node.Tenants.SetGrantsAsync("acme", grants);
+        await tenant.SetGrantsAsync(grants);
 
-        Assert.Equal(grants, (await node.Tenants.GetAsync("acme"))!.Grants);
+        Assert.Equal(grants, (await tenant.DescribeAsync()).Grants);
         foreach (string function in (string[])["write", "write_later"])
             await DeniedAsync(app, function, "use the module mail (the tenant's grant host-modules)");
         foreach (string function in (string[])["ask", "ask_later", "tell_on_end"])
@@ -55,10 +55,10 @@ public sealed class GrantTests : IDisposable
         await app.Call("tell_self");
         Assert.Equal("order", await app.Call<string>("order"));
         await Assert.ThrowsAsync<ProgramNotFoundException>(() =>
-            node.Client.ForTenant("acme").GetProgram("app", "other").DescribeAsync()
+            tenant.Client.GetProgram("app", "other").DescribeAsync()
         );
 
-        await node.Tenants.SetGrantsAsync("acme", new Grants());
+        await tenant.SetGrantsAsync(new Grants());
         Assert.Equal("pong", await app.Call<string>("ask"));
     }
 
@@ -66,19 +66,20 @@ public sealed class GrantTests : IDisposable
     public async Task A_host_function_learns_its_caller_from_its_context()
     {
         List<HostCallContext> seen = [];
-        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
-            iridium.AddHostFunctions(host => host.Add("audit.note", (HostCallContext context, IdempotencyKey key) =>
-                {
-                    seen.Add(context);
-                    return context.IdempotencyKey == key;
-                }))
+        await using TestTenant tenant = await TestTenant.CreateAsync(host =>
+            host.Add("audit.note", (HostCallContext context, IdempotencyKey key) =>
+            {
+                seen.Add(context);
+                return context.IdempotencyKey == key;
+            })
         );
-        await node.DeployAsync("app", "import audit\ndef run(): return audit.note() and audit.note()", tenant: "acme");
+        await tenant.DeployAsync("app", "import audit\ndef run(): return audit.note() and audit.note()");
 
-        Assert.True(await node.Client.ForTenant("acme").GetProgram("app", "ada").Call<bool>("run"));
+        Assert.True(await tenant.Client.GetProgram("app", "ada").Call<bool>("run"));
 
+        string name = tenant.Client.Tenant;
         Assert.Equal(
-            [("acme", "app/ada", "audit.note", 1L), ("acme", "app/ada", "audit.note", 2L)],
+            [(name, "app/ada", "audit.note", 1L), (name, "app/ada", "audit.note", 2L)],
             seen.Select(context => (context.Tenant, context.Program, context.Function, context.CallNumber))
         );
     }
@@ -107,8 +108,8 @@ public sealed class GrantTests : IDisposable
     [Fact]
     public async Task A_deployment_and_its_children_have_fewer_grants_and_the_compiler_says_so()
     {
-        await using TestNode node = await StartAsync();
-        IridiumClient client = node.Client.ForTenant("acme");
+        await using TestTenant tenant = await CreateTenantAsync();
+        IridiumClient client = tenant.Client;
         // The compiler cannot see that this calls another program.
         var source = new ProgramSource(
             "import helper\nfrom iridium import start\ndef run(): return start(helper) is not None",
@@ -134,7 +135,7 @@ public sealed class GrantTests : IDisposable
         var invalid = await Assert.ThrowsAsync<InvalidScriptException>(() => client.DeployAsync("app", mailer));
         Assert.Contains("the deployment's grant host-modules", Assert.Single(invalid.Errors).Message);
         Assert.Equal(grants, (await client.DeployAsync("app", source with { Text = $"{source.Text}\n# next" })).Grants);
-        await node.Tenants.SetGrantsAsync("acme", grants);
+        await tenant.SetGrantsAsync(grants);
         invalid = await Assert.ThrowsAsync<InvalidScriptException>(() =>
             client.DeployAsync("app", mailer, new DeployOptions { Grants = new Grants() })
         );
@@ -172,10 +173,8 @@ public sealed class GrantTests : IDisposable
         Assert.Contains(reason, denied.Message);
     }
 
-    private Task<TestNode> StartAsync() =>
-        TestNode.StartAsync(_store.Location, build: iridium =>
-            iridium.AddHostFunctions(host => host.Add("crm.orders.find", () => "order").Add("mail.send", () => "sent"))
-        );
+    private static Task<TestTenant> CreateTenantAsync() =>
+        TestTenant.CreateAsync(host => host.Add("crm.orders.find", () => "order").Add("mail.send", () => "sent"));
 
     private sealed class Tools : ITenantHostFunctions
     {

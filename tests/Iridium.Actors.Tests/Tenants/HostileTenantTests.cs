@@ -17,8 +17,8 @@ public sealed class HostileTenantTests : IDisposable
     [Fact]
     public async Task The_watches_of_a_migration_are_bounded_in_bytes()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle program = await node.DeployAsync("grower", "def ping(): return 1", tenant: Hostile);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle program = await tenant.DeployAsync("grower", "def ping(): return 1");
         await program.Call("ping");
         const string Source = """
             from iridium import me, migration, watch
@@ -31,7 +31,7 @@ public sealed class HostileTenantTests : IDisposable
             """;
 
         var rejected = await Assert.ThrowsAsync<DeploymentRejectedException>(() =>
-            node.DeployAsync("grower", Source, tenant: Hostile)
+            tenant.DeployAsync("grower", Source)
         );
 
         Assert.Contains("exceed 16,777,216 bytes", Assert.Single(rejected.Plan!.Rejections).Reason);
@@ -209,13 +209,13 @@ public sealed class HostileTenantTests : IDisposable
     [Fact]
     public async Task A_large_result_is_billed_before_the_programs_next_checkpoint()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle program = await node.DeployAsync("echo", "def make(size): return 'x' * size", tenant: Hostile);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle program = await tenant.DeployAsync("echo", "def make(size): return 'x' * size");
         await program.Call("make", 1);
 
         await program.CallAsync<string>("make", [500_000], new CallOptions { IdempotencyKey = "large" });
 
-        Assert.InRange((await node.Tenants.GetAsync(Hostile))!.Usage.StoredBytes, 500_000, 700_000);
+        Assert.InRange((await tenant.DescribeAsync()).Usage.StoredBytes, 500_000, 700_000);
     }
 
     [Fact]
@@ -259,11 +259,11 @@ public sealed class HostileTenantTests : IDisposable
     [Fact]
     public async Task A_version_cannot_have_a_flood_of_arguments()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
         var options = new DeployOptions { Arguments = [.. Enumerable.Repeat("", 490_000)] };
 
         await Assert.ThrowsAsync<PayloadTooLargeException>(() =>
-            node.Client.ForTenant(Hostile).DeployAsync("app", new ProgramSource("pass", "app.py"), options)
+            tenant.Client.DeployAsync("app", new ProgramSource("pass", "app.py"), options)
         );
     }
 
@@ -308,14 +308,12 @@ public sealed class HostileTenantTests : IDisposable
     {
         var released = new TaskCompletionSource();
         int running = 0;
-        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
-            iridium.AddHostFunctions(host => host.Add("slow", () =>
-                {
-                    Interlocked.Increment(ref running);
-                    return released.Task;
-                }))
-        );
-        await node.Tenants.SetLimitsAsync(Hostile, new TenantLimits { MaxConcurrentHostCalls = 2 });
+        await using TestTenant tenant = await TestTenant.CreateAsync(host => host.Add("slow", () =>
+            {
+                Interlocked.Increment(ref running);
+                return released.Task;
+            }));
+        await tenant.SetLimitsAsync(new TenantLimits { MaxConcurrentHostCalls = 2 });
         const string Source = """
             import asyncio
             from host import slow
@@ -326,7 +324,7 @@ public sealed class HostileTenantTests : IDisposable
                     except TimeoutError: pass
             """;
 
-        await (await node.DeployAsync("app", Source, tenant: Hostile)).Call("flood");
+        await (await tenant.DeployAsync("app", Source)).Call("flood");
 
         Assert.InRange(running, 0, 2);
         released.SetResult();

@@ -199,16 +199,16 @@ public sealed class StoredBytesTests(ITestOutputHelper output) : IDisposable
     public async Task A_full_tenant_is_told_what_fills_it_deploys_a_fix_and_drains_its_backlog()
     {
         const string Handler = "from iridium import on\n@on('order', per='subject', serial=True)\ndef take(event): ";
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IridiumClient client = node.Client.ForTenant(Tenant);
-        await node.Tenants.SetLimitsAsync(Tenant, new TenantLimits { MaxStoredBytes = 3_000_000 });
-        await node.DeployAsync("bystander", "pass", tenant: Tenant);
-        await node.DeployAsync("orders", Handler + "raise ValueError()", tenant: Tenant);
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        IridiumClient client = tenant.Client;
+        await tenant.SetLimitsAsync(new TenantLimits { MaxStoredBytes = 3_000_000 });
+        await tenant.DeployAsync("bystander", "pass");
+        await tenant.DeployAsync("orders", Handler + "raise ValueError()");
 
-        QuotaExceededException full = await PublishUntilFullAsync(node, "a");
+        QuotaExceededException full = await PublishUntilFullAsync(client, "a");
 
         Assert.Contains("The deployment 'orders' stores the most", full.Message);
-        await node.DeployAsync("orders", Handler + "print('taken')", tenant: Tenant);
+        await tenant.DeployAsync("orders", Handler + "print('taken')");
         ProgramHandle stuck = client.GetProgram("orders", "a");
         await TestNode.Until(stuck, described => described.OpenFailures == 1);
         await stuck.DismissFailuresAsync();
@@ -228,7 +228,11 @@ public sealed class StoredBytesTests(ITestOutputHelper output) : IDisposable
         await first.Tenants.SetLimitsAsync(Tenant, new TenantLimits { MaxStoredBytes = Limit });
         await first.DeployAsync("app", Source, tenant: Tenant);
 
-        await Task.WhenAll(Enumerable.Range(0, 12).Select(sender => PublishUntilFullAsync(nodes[sender % 3], "held")));
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 12)
+                .Select(sender => PublishUntilFullAsync(nodes[sender % 3].Client.ForTenant(Tenant), "held"))
+        );
 
         long stored = (await first.Tenants.GetAsync(Tenant))!.Usage.StoredBytes;
         output.WriteLine($"The tenant stores {(double)stored / Limit:P0} of its limit.");
@@ -238,11 +242,11 @@ public sealed class StoredBytesTests(ITestOutputHelper output) : IDisposable
     private static IridiumEvent Order(string subject) =>
         new("order", RandomNumberGenerator.GetHexString(50_000)) { Subject = subject };
 
-    private static Task<QuotaExceededException> PublishUntilFullAsync(TestNode node, string subject) =>
+    private static Task<QuotaExceededException> PublishUntilFullAsync(IridiumClient client, string subject) =>
         Assert.ThrowsAsync<QuotaExceededException>(async () =>
         {
             for (int count = 0; count < 300; count++)
-                await node.Client.ForTenant(Tenant).PublishAsync(Order(subject));
+                await client.PublishAsync(Order(subject));
         });
 
     private static void AddFunctions(IIridiumBuilder iridium) =>

@@ -50,21 +50,20 @@ public sealed class TenantTests : IDisposable
     [Fact]
     public async Task A_program_that_sends_to_itself_pauses_at_its_tenants_limit_of_stored_bytes()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle program = await node.DeployAsync(
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle program = await tenant.DeployAsync(
             "writer",
-            "from iridium import send\ndef write(text): send(write, text, after=0.01)",
-            tenant: "acme"
+            "from iridium import send\ndef write(text): send(write, text, after=0.01)"
         );
         await program.Call("write", new string('x', 1000));
 
-        await node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxStoredBytes = 1 });
+        await tenant.SetLimitsAsync(new TenantLimits { MaxStoredBytes = 1 });
         ProgramDescription paused = await TestNode.Until(program, described =>
             described.Status == ProgramStatus.Stalled
         );
         Assert.Contains("MaxStoredBytes", paused.Detail, StringComparison.Ordinal);
 
-        await node.Tenants.SetLimitsAsync("acme", new TenantLimits());
+        await tenant.SetLimitsAsync(new TenantLimits());
         await TestNode.Until(program, described => described.Calls > paused.Calls);
     }
 
@@ -92,41 +91,38 @@ public sealed class TenantTests : IDisposable
     [Fact]
     public async Task Each_limit_rejects_with_its_name_and_a_rejected_call_has_no_effect()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        ProgramHandle counter = await node.DeployAsync(
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        ProgramHandle counter = await tenant.DeployAsync(
             "counter",
-            $"{Sources.Counter}\n{Fat}\ndef work(): return sum(i for i in range(100_000))",
-            tenant: "acme"
+            $"{Sources.Counter}\n{Fat}\ndef work(): return sum(i for i in range(100_000))"
         );
         await counter.Call("work");
 
-        await node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxPrograms = 1, MaxFuelPerCall = 100_000 });
-        await RejectedAsync(
-            () => node.Client.ForTenant("acme").GetProgram("counter", "second").Call("add", 1),
-            "MaxPrograms"
-        );
+        await tenant.SetLimitsAsync(new TenantLimits { MaxPrograms = 1, MaxFuelPerCall = 100_000 });
+        await RejectedAsync(() => tenant.Client.GetProgram("counter", "second").Call("add", 1), "MaxPrograms");
         LimitException exceeded = await Assert.ThrowsAsync<LimitException>(() => counter.Call("work"));
         Assert.Equal("Fuel", exceeded.Limit);
         Assert.Equal(
             "work() was aborted: it needs more than 100,000 fuel (the tenant's max-fuel-per-call). "
-                + "Make it do less, or raise the limit with `iridium tenants limits acme max-fuel-per-call=N`.",
+                + "Make it do less, or raise the limit with "
+                + $"`iridium tenants limits {tenant.Client.Tenant} max-fuel-per-call=N`.",
             exceeded.Message
         );
         Assert.Matches(@"^counter\.py:\d+  def work\(\).*\nwork\(\) was aborted", exceeded.Traceback);
 
-        await node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxProgramMemoryBytes = 1 << 20 });
+        await tenant.SetLimitsAsync(new TenantLimits { MaxProgramMemoryBytes = 1 << 20 });
         Assert.Equal("Memory", (await Assert.ThrowsAsync<LimitException>(() => counter.Call("grow"))).Limit);
 
-        await node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxStoredBytes = 1 });
+        await tenant.SetLimitsAsync(new TenantLimits { MaxStoredBytes = 1 });
         await RejectedAsync(() => counter.Call("add", 1), "MaxStoredBytes");
 
-        await node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxCallsPerSecond = 1 });
+        await tenant.SetLimitsAsync(new TenantLimits { MaxCallsPerSecond = 1 });
         Task[] flood = [.. Enumerable.Range(0, 200).Select(_ => counter.Call("add", 1))];
         await RejectedAsync(() => Task.WhenAll(flood), "MaxCallsPerSecond");
 
-        await node.Tenants.SetLimitsAsync("acme", new TenantLimits());
+        await tenant.SetLimitsAsync(new TenantLimits());
         Assert.Equal(flood.Count(call => call.IsCompletedSuccessfully), await counter.Call<int>("add", 0));
-        Assert.Single(await node.Client.ForTenant("acme").ListProgramsAsync().ToListAsync());
+        Assert.Single(await tenant.Client.ListProgramsAsync().ToListAsync());
 
         static async Task RejectedAsync(Func<Task> call, string limit) =>
             Assert.Contains(
