@@ -78,7 +78,7 @@ public partial interface IProgramAdmin : IProgramHandle
 
     /// <summary>
     /// Marks the program's <see cref="ProgramDescription.OpenFailures"/> as dealt with, so that it is no longer
-    /// <see cref="ProgramStatus.Failing"/>. It does not activate the program, and keeps its last failure.
+    /// <see cref="ProgramStatus.Failed"/>. It does not activate the program, and keeps its last failure.
     /// </summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The number of failures that were open.</returns>

@@ -83,7 +83,7 @@ public sealed record ProgramDescription
 
     /// <summary>
     /// How many sent calls, timers and background tasks of a service have failed, and have not been dismissed. While
-    /// there are any, it is <see cref="ProgramStatus.Failing"/>. It is 0 for a program that has ended.
+    /// there are any, it is <see cref="ProgramStatus.Failed"/>. It is 0 for a program that has ended.
     /// </summary>
     public long OpenFailures { get; init; }
 
@@ -100,7 +100,7 @@ public sealed record ProgramDescription
     public ImmutableArray<ProgramTask> Tasks { get; init; } = [];
 
     /// <summary>Whether it will never run again.</summary>
-    public bool HasEnded => Status.IsFinal;
+    public bool HasEnded => Status.IsFinal && OpenFailures == 0;
 }
 
 /// <summary>Filters for <see cref="IIridiumAdmin.ListProgramsAsync"/>. All that are set must match.</summary>
@@ -115,7 +115,9 @@ public sealed record ProgramQuery
     /// <summary>Only programs whose names start with this string.</summary>
     public string? NamePrefix { get; init; }
 
-    /// <summary>Only programs in this status.</summary>
+    /// <summary>
+    /// Only programs in this status. <see cref="ProgramStatus.Failed"/> includes services that still serve calls.
+    /// </summary>
     public ProgramStatus? Status { get; init; }
 
     /// <summary>Only programs whose <see cref="ProgramDescription.WaitingAt"/> is this line.</summary>
@@ -155,9 +157,6 @@ public sealed record ProgramQuery
 
     /// <summary>Only programs that have not ended. It applies instead of <see cref="Status"/>.</summary>
     internal bool IsAlive { get; init; }
-
-    /// <summary>Whether <see cref="Status"/> is one that operators see, so that failed includes failing.</summary>
-    internal bool IsShownStatus { get; init; }
 
     /// <summary>Only the programs with these row ids; null for any.</summary>
     internal long[]? Instances { get; init; }

@@ -54,19 +54,11 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
     public bool DependsOnState =>
         Where is not null || Query is { Labels.Count: > 0 } or { Status: not null } or { WaitingAt: not null };
 
-    /// <summary>Stores <see cref="ProgramQuery.IsShownStatus"/>, which is not in the query's JSON.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool IsShownStatus { get; init; }
-
-    public static BatchDefinition Parse(byte[] stored)
-    {
-        BatchDefinition parsed = JsonSerializer.Deserialize<BatchDefinition>(stored)!;
-        return parsed with { Query = parsed.Query with { IsShownStatus = parsed.IsShownStatus } };
-    }
+    public static BatchDefinition Parse(byte[] stored) => JsonSerializer.Deserialize<BatchDefinition>(stored)!;
 
     public static bool HasEnded(ProgramRecord program) => program.State.Status.IsFinal;
 
-    public byte[] ToStored() => JsonSerializer.SerializeToUtf8Bytes(this with { IsShownStatus = Query.IsShownStatus });
+    public byte[] ToStored() => JsonSerializer.SerializeToUtf8Bytes(this);
 
     /// <summary>Returns a text that is the same for each repetition of the request for a batch.</summary>
     /// <remarks>
@@ -131,7 +123,7 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
                     or ProgramStatus.Running
                     or ProgramStatus.Waiting
                     or ProgramStatus.Idle
-                ? Query.Status.Value.Shown
+                ? StoredStatus.Described(Query.Status.Value)
                 : null,
             DismissedFailures = row.DismissedFailures,
             WaitingAt = Query.WaitingAt,

@@ -70,7 +70,7 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
             .ConfigureAwait(false);
         await foreach (ListedProgram active in ReadActiveAsync(query, cancellationToken).ConfigureAwait(false))
         {
-            statuses.Add(new StatusCount(active.Description.Status.Shown, 1));
+            statuses.Add(new StatusCount(active.Description.Status, 1));
             if (active.Description.WaitingAt is { } place)
                 lines.Add(new LineCount(place, 1));
         }
@@ -198,7 +198,7 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
         (
             query.Status is null
             || program.Status == query.Status
-            || (query.IsShownStatus && program.Status.Shown == query.Status)
+            || (query.Status == ProgramStatus.Failing && program is { Status: ProgramStatus.Failed, HasEnded: false })
         ) && (query.WaitingAt is null || program.WaitingAt == query.WaitingAt);
 
     private IAsyncEnumerable<ListedProgram> ReadActiveAsync(ProgramQuery query, CancellationToken cancellationToken) =>

@@ -23,10 +23,7 @@ internal static class ApiJson
             RespectRequiredConstructorParameters = true,
             // Type hints nest up to 32 deep, and each takes two levels of a schema.
             MaxDepth = 128,
-            TypeInfoResolver = new DefaultJsonTypeInfoResolver
-            {
-                Modifiers = { KeepEscapes, ShowStatuses, AddCellText },
-            },
+            TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { KeepEscapes, AddCellText } },
             Converters =
             {
                 new JsonStringEnumConverter(JsonNamingPolicy.CamelCase, allowIntegerValues: false),
@@ -62,15 +59,6 @@ internal static class ApiJson
         type.Properties.Add(text);
         foreach ((int index, string name) in ((string[])["output", "value", "error", "status"]).Index())
             type.Properties.Single(one => one.Name == name).Order = int.MinValue + index;
-    }
-
-    private static void ShowStatuses(JsonTypeInfo type)
-    {
-        foreach (JsonPropertyInfo property in type.Properties)
-        {
-            if (property.PropertyType == typeof(ProgramStatus) && property.Get is { } get)
-                property.Get = owner => ((ProgramStatus)get(owner)!).Shown;
-        }
     }
 
     /// <summary>The default converter rents an array as large as the text, which the pool would keep.</summary>

@@ -211,7 +211,7 @@ internal static class BatchPage
     }
 
     private static string? DetailOf(Visit visit, ProgramDescription program) =>
-        program is { Status.Shown: ProgramStatus.Failed, LastFailure: { } failure }
+        program is { Status: ProgramStatus.Failed, LastFailure: { } failure }
             ? visit.Wording.Of(failure)
             : program.WaitingAt?.ToString();
 

@@ -65,12 +65,7 @@ internal static class FailuresPage
     public static async Task<Html> RenderOpenAsync(Visit visit)
     {
         FailureGroup group = await FindAsync(visit, DateTimeOffset.UtcNow);
-        var query = new ProgramQuery
-        {
-            FailureGroup = group.Id,
-            Status = ProgramStatus.Failed,
-            IsShownStatus = true,
-        };
+        var query = new ProgramQuery { FailureGroup = group.Id, Status = ProgramStatus.Failed };
         long open = await visit.Client.CountProgramsAsync(query, visit.Cancellation);
         if (open == 0)
             return $"""<span class="badge" title="{NoneOpen}">None open</span>""";

@@ -98,7 +98,7 @@ internal static class Parts
 
     public static Html Badge(string text, string tone) => $"""<span class="badge {tone}">{text}</span>""";
 
-    public static Html Status(ProgramStatus status) => Badge($"{status.Shown}", ToneOf(status.Shown));
+    public static Html Status(ProgramStatus status) => Badge($"{status}", ToneOf(status));
 
     public static string ToneOf(ProgramStatus status) =>
         status switch

@@ -25,7 +25,6 @@ internal sealed class ProgramFilter(Visit visit)
             Version = visit.Text("deployment") is null ? null : visit.Count("version"),
             NamePrefix = visit.Text("prefix"),
             Status = visit.Text("status") is { } status ? ParseStatus(status) : null,
-            IsShownStatus = true,
             WaitingAt = visit.Text("waiting") is { } place ? ParseLocation(place) : null,
             Labels = visit.Text("label") is { } label ? ParseLabel(label) : null,
             FailureGroup = visit.Text("failure"),

@@ -171,7 +171,7 @@ internal static class ProgramPage
 
     /// <summary>A running program has its call as its detail. Any other has the reason why it is held back.</summary>
     private static string DetailOf(Visit visit, ProgramDescription program) =>
-        program.Status.Shown is ProgramStatus.Running or ProgramStatus.Waiting or ProgramStatus.Failed
+        program.Status is ProgramStatus.Running or ProgramStatus.Waiting or ProgramStatus.Failed
             ? program.Detail!
             : visit.Wording.OfCluster(program.Detail!);
 

@@ -199,7 +199,7 @@ internal sealed class ProgramsPage(Visit visit)
               aria-label="Select {name}"></td>
             """
         );
-        string tone = program.Status.Shown == ProgramStatus.Failed ? "error" : "past";
+        string tone = program.Status == ProgramStatus.Failed ? "error" : "past";
         IEnumerable<string> labels = program.Labels.Select(label => $"{label.Key}={label.Value}");
         Html detail = program.LastFailure is { } failure
             ? $"""{Time(failure.Time)} <span class="{tone}">{visit.Wording.Of(failure)}</span>"""

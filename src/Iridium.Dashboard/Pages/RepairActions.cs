@@ -114,13 +114,5 @@ internal static class RepairActions
     }
 
     private static Batch BatchOf(Visit visit, JobAction action) =>
-        new(
-            action,
-            new ProgramQuery
-            {
-                Deployment = visit.Name,
-                Status = ProgramStatus.Failed,
-                IsShownStatus = true,
-            }
-        );
+        new(action, new ProgramQuery { Deployment = visit.Name, Status = ProgramStatus.Failed });
 }

@@ -178,7 +178,7 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
     private static bool IsIdle(ProgramDescription program) =>
         program.HasEnded
         || program.Status == ProgramStatus.Faulted
-        || program is { Pending: 0, Status: ProgramStatus.Idle or ProgramStatus.Waiting or ProgramStatus.Failing }
+        || program is { Pending: 0, Status: ProgramStatus.Idle or ProgramStatus.Waiting or ProgramStatus.Failed }
             && !(program.NextWakeUp <= DateTimeOffset.UtcNow);
 
     private static async Task<ProgramTimer[]> TimersAsync(

@@ -33,7 +33,10 @@ public enum ProgramStatus
     /// <summary>It ran to its end.</summary>
     Completed = 8,
 
-    /// <summary>It has ended, because a script or the top-level code of a service has raised an exception.</summary>
+    /// <summary>
+    /// It has raised an exception that nobody has dealt with. If that was in a script or in top-level code, it has
+    /// ended. A service whose sent call, timer or task has failed still serves calls, and has open failures.
+    /// </summary>
     Failed = 9,
 
     /// <summary>It was stopped.</summary>
@@ -45,10 +48,7 @@ public enum ProgramStatus
     /// <summary>It was imported or moved elsewhere, and does not run until it is resumed. It has not ended.</summary>
     Suspended = 12,
 
-    /// <summary>
-    /// It is a service whose sent call, timer or background task has failed, and has not been retried or dismissed. It
-    /// still serves calls. The tool, the HTTP API and the dashboard list it as failed.
-    /// </summary>
+    /// <summary>A filter for the <see cref="Failed"/> programs that have not ended. No description has it.</summary>
     Failing = 13,
 }
 

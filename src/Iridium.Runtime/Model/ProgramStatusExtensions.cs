@@ -11,8 +11,5 @@ internal static class ProgramStatusExtensions
 
         /// <summary>Whether the program has not ended, and need not be resumed by an operator.</summary>
         public bool CanRun => !status.IsFinal && status is not (ProgramStatus.Faulted or ProgramStatus.Suspended);
-
-        /// <summary>The status that operators see. They get one list of what has failed.</summary>
-        public ProgramStatus Shown => status == ProgramStatus.Failing ? ProgramStatus.Failed : status;
     }
 }

@@ -182,7 +182,7 @@ public sealed class BatchTests : IAsyncLifetime
         await StartAsync(6, passivates: true);
         CallId waiting = await Program(0).SendAsync("approve", []);
         await Program(3).SendAsync("note", ["fails"]);
-        await TestNode.Until(Program(3), order => order.Status == ProgramStatus.Failing);
+        await TestNode.Until(Program(3), order => order.Status == ProgramStatus.Failed);
         await UntilPassivatedAsync();
         _store.Execute("UPDATE iridium_program SET status = 'faulted' WHERE name IN ('order/4', 'order/5')");
 

@@ -31,7 +31,7 @@ public sealed class StatusTests : IDisposable
             await OrderOf(first, "waiting").SendAsync("place", [false]);
             // A caller has seen this failure.
             await Assert.ThrowsAnyAsync<Exception>(() => OrderOf(first, "idle").Call("place", true));
-            await TestNode.Until(OrderOf(first, "failed"), order => order.Status == ProgramStatus.Failing);
+            await TestNode.Until(OrderOf(first, "failed"), order => order.Status == ProgramStatus.Failed);
             await TestNode.Until(OrderOf(first, "sleeping"), order => order.WaitingAt?.Line == 7);
             await TestNode.Until(OrderOf(first, "waiting"), order => order.WaitingAt == Approval);
             await TestNode.Until(OrderOf(first, "idle"), order => order.Status == ProgramStatus.Idle);
@@ -60,13 +60,13 @@ public sealed class StatusTests : IDisposable
         await TestNode.Until(order, described => described.OpenFailures == 2);
 
         Assert.Equal("pong", await order.Call<string>("ping"));
-        Assert.True(await order.DescribeAsync() is { Status: ProgramStatus.Failing, HasEnded: false });
+        Assert.True(await order.DescribeAsync() is { Status: ProgramStatus.Failed, HasEnded: false });
         Assert.Equal(2, await order.DismissFailuresAsync());
         Assert.Equal(0, await order.DismissFailuresAsync());
         await TestNode.Until(order, described => described is { Status: ProgramStatus.Idle, LastFailure: not null });
 
         await order.SendAsync("place", [true]);
-        await TestNode.Until(order, described => described is { Status: ProgramStatus.Failing, OpenFailures: 1 });
+        await TestNode.Until(order, described => described is { Status: ProgramStatus.Failed, OpenFailures: 1 });
         await order.TerminateAsync();
         Assert.True((await order.DescribeAsync()).HasEnded);
         await Assert.ThrowsAsync<ProgramRejectedException>(() => order.DismissFailuresAsync());

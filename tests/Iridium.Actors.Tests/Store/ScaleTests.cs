@@ -140,7 +140,7 @@ public sealed class ScaleTests : StoreTest
             new() { Status = ProgramStatus.Lost },
             new() { Deployment = "common", Status = ProgramStatus.Faulted },
             new() { Deployment = "rare", Status = StoredStatus.Passivated },
-            new() { Status = ProgramStatus.Failed, IsShownStatus = true },
+            new() { Status = ProgramStatus.Failed },
             new() { Status = ProgramStatus.Waiting },
             new() { WaitingAt = new SourceLocation("common.py", 1) },
             new() { WaitingAt = new SourceLocation("common.py", 1), Deployment = "common" },

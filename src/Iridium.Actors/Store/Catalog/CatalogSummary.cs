@@ -39,7 +39,7 @@ internal static class CatalogSummary
         IEnumerable<Group> hidden = unpublished.Select(Negate);
         IEnumerable<StatusCount> statuses = all.Concat(hidden)
             .Concat(suspended.Select(Negate))
-            .Select(group => new StatusCount(StatusOf(group.Status), group.Count))
+            .Select(group => new StatusCount(StoredStatus.Described(group.Status), group.Count))
             .Concat(suspended.Select(group => new StatusCount(ProgramStatus.Suspended, group.Count)));
         IEnumerable<Group> atLines = placed.Rows.Concat(hidden).Where(group => group.Place is { Line: > 0 });
         return ([.. statuses], [.. atLines.Select(group => new LineCount(group.Place!, group.Count))]);
@@ -82,9 +82,6 @@ internal static class CatalogSummary
     }
 
     private static Group Negate(Group group) => group with { Count = -group.Count };
-
-    private static ProgramStatus StatusOf(ProgramStatus stored) =>
-        stored == ProgramStatus.Failing ? ProgramStatus.Failed : stored;
 
     private sealed record Group(SourceLocation? Place, ProgramStatus Status, long Count);
 }

@@ -54,12 +54,16 @@ internal static class StoredStatus
     public static ProgramStatus ToState(ProgramStatus stored) =>
         stored is ProgramStatus.Waiting or ProgramStatus.Failing ? Passivated : stored;
 
+    /// <summary>Returns the status with which a row is described and counted.</summary>
+    public static ProgramStatus Described(ProgramStatus stored) =>
+        stored == ProgramStatus.Failing ? ProgramStatus.Failed : stored;
+
     /// <summary>Returns the statuses of the rows that a query asks for.</summary>
     public static ProgramStatus[] Matching(ProgramQuery query) =>
         query.Status switch
         {
             null or ProgramStatus.Suspended => query.IsAlive ? Alive : All,
-            ProgramStatus.Failed when query.IsShownStatus => [ProgramStatus.Failing, ProgramStatus.Failed],
+            ProgramStatus.Failed => [ProgramStatus.Failing, ProgramStatus.Failed],
             { } status => All.Contains(status) ? [status] : [],
         };
 
@@ -81,7 +85,7 @@ internal static class StoredStatus
             description.Status is ProgramStatus.Stalled or ProgramStatus.Faulted or ProgramStatus.Suspended;
         return description with
         {
-            Status = cannotRun ? description.Status : ProgramStatus.Failing,
+            Status = cannotRun ? description.Status : ProgramStatus.Failed,
             OpenFailures = record.OpenFailures,
         };
     }

@@ -61,8 +61,8 @@ internal static class ReplyTexts
 
     private static IEnumerable<ScreenLine> Inspected(ProgramDescription program, ProgramInspection? inspection)
     {
-        string status = program.Status.Shown.ToName();
-        string verb = program.Status.Shown switch
+        string status = program.Status.ToName();
+        string verb = program.Status switch
         {
             ProgramStatus.Completed or ProgramStatus.Failed => "has",
             ProgramStatus.Terminated or ProgramStatus.Lost => "was",

@@ -16,7 +16,7 @@ public sealed class RetryTests : RetryTestBase
         await Shop.CrashAsync();
 
         RetryResult tried = await Order.RetryAsync(new RetryOptions { DryRun = true });
-        Assert.Equal(ProgramStatus.Failing, (await Order.DescribeAsync()).Status);
+        Assert.Equal(ProgramStatus.Failed, (await Order.DescribeAsync()).Status);
         RetryResult retry = await Order.RetryAsync(new RetryOptions { Call = call });
 
         Assert.Equal(("order", "place", 2, call), (retry.Program, retry.Function, retry.Version, retry.Call));

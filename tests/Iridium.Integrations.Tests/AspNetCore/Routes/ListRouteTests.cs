@@ -3,7 +3,7 @@ namespace Iridium.AspNetCore.Tests.Routes;
 public sealed class ListRouteTests(TestApplication app) : IClassFixture<TestApplication>
 {
     [Fact]
-    public Task Failed_has_one_meaning_in_dotnet_and_operators_still_get_one_list() =>
+    public Task Failed_means_the_same_in_dotnet_and_over_http() =>
         new TestApplication().RunAsync(async own =>
         {
             const string Source = "from iridium import info\nassert info().key != 'ended'\ndef fail():\n    1 / 0";
@@ -16,7 +16,13 @@ public sealed class ListRouteTests(TestApplication app) : IClassFixture<TestAppl
             await Assert.ThrowsAsync<Palladium.UncaughtException>(() => client.GetResultAsync<object>(sent));
             var failed = new ProgramQuery { Deployment = "both", Status = ProgramStatus.Failed };
 
-            Assert.Equal(["both/ended"], await NamesAsync(failed));
+            Assert.Equal(
+                [("both/alive", ProgramStatus.Failed, false), ("both/ended", ProgramStatus.Failed, true)],
+                await client
+                    .ListProgramsAsync(failed)
+                    .Select(one => (one.Id.Name, one.Status, one.HasEnded))
+                    .ToArrayAsync()
+            );
             Assert.Equal(["both/alive"], await NamesAsync(failed with { Status = ProgramStatus.Failing }));
             JsonElement items = (await own.SendAsync("GET /programs?deployment=both&status=failed")).Json.GetProperty(
                 "items"
@@ -28,9 +34,7 @@ public sealed class ListRouteTests(TestApplication app) : IClassFixture<TestAppl
 
             JobDescription job = await client.Jobs.StartAsync(new Batch(JobAction.Delete, failed));
             await client.Jobs.WaitAsync(job.Id).WaitAsync(TestApplication.Patience);
-            Assert.Equal(["both/alive"], await NamesAsync(failed with { Status = null }));
-            var shown = BatchDefinition.Parse("""{"Action":9,"Query":{"Status":9},"IsShownStatus":true}"""u8.ToArray());
-            Assert.True(BatchDefinition.Parse(shown.ToStored()).Query.IsShownStatus);
+            Assert.Empty(await NamesAsync(failed with { Status = null }));
 
             ValueTask<string[]> NamesAsync(ProgramQuery query) =>
                 client.ListProgramsAsync(query).Select(one => one.Id.Name).ToArrayAsync();
