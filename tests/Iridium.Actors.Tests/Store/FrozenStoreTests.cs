@@ -1,0 +1,135 @@
+using System.Formats.Tar;
+using System.IO.Compression;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Iridium.Actors.Tests.Store;
+
+/// <summary>
+/// This build resumes and upgrades the programs in the stores and archives that <c>scripts/dev/freeze-store</c> wrote
+/// with each release.
+/// </summary>
+public sealed class FrozenStoreTests : IDisposable
+{
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("iridium-frozen-");
+
+    public static TheoryData<string> FrozenFiles(string pattern) =>
+        new(Directory.GetFiles(Sources(), pattern).Select(file => Path.GetFileName(file)));
+
+    public void Dispose() => _folder.Delete(recursive: true);
+
+    [Theory, MemberData(nameof(FrozenFiles), "*.tar.gz")]
+    public async Task Waiting_workflows_resume_and_are_upgraded(string release)
+    {
+        await using (
+            var archive = new GZipStream(File.OpenRead(Path.Combine(Sources(), release)), CompressionMode.Decompress)
+        )
+            await TarFile.ExtractToDirectoryAsync(archive, _folder.FullName, overwriteFiles: false);
+        string location = Path.Combine(_folder.FullName, "programs.db");
+        await using (var connection = new SqliteConnection($"Data Source={location};Pooling=false"))
+        {
+            // A store that was frozen seconds ago still has the lease of the node that was killed.
+            await connection.OpenAsync();
+            await using var expire = new SqliteCommand("UPDATE iridium_node SET renewed_at = 0", connection);
+            await expire.ExecuteNonQueryAsync();
+        }
+        await using TestNode node = await StartAsync(location);
+        await UpgradeAndFinishAsync(node);
+        await DeliverAsync(node);
+        await ApproveAsync(node);
+        Assert.Equal(1, (await node.Tenants.RotateSecretsAsync()).Rotated);
+    }
+
+    [Theory, MemberData(nameof(FrozenFiles), "*.archive")]
+    public async Task Archived_workflows_are_imported_and_upgraded(string release)
+    {
+        await using TestNode node = await StartAsync(Path.Combine(_folder.FullName, "programs.db"));
+        await using FileStream archive = File.OpenRead(Path.Combine(Sources(), release));
+        await node.Client.ImportAsync(archive);
+        await node.Client.ResumeImportedAsync();
+        await UpgradeAndFinishAsync(node);
+        await DeliverAsync(node);
+        await ApproveAsync(node);
+    }
+
+    /// <remarks>The script's key is the second, so a rotation must decrypt the secret.</remarks>
+    private static Task<TestNode> StartAsync(string location) =>
+        TestNode.StartAsync(
+            location,
+            configure: options =>
+                options.Secrets.Keys =
+                    $"{Convert.ToBase64String([1, .. new byte[31]])} {Convert.ToBase64String(new byte[32])}",
+            build: iridium => iridium.Services.AddSingleton<INotebookToolProvider, Refunds>()
+        );
+
+    private static async Task DeliverAsync(TestNode node)
+    {
+        var repeated = new IridiumEvent("order.placed", new { Number = 1 }) { Id = "order-1", Subject = "ada" };
+        Assert.True((await node.Client.PublishAsync(repeated)).IsDuplicate);
+
+        await node.Client.GetDeploymentHandle("rules").SetStateAsync(DeploymentState.Active);
+
+        var succeeded = new RunQuery { Deployment = "rules", Status = RunStatus.Succeeded };
+        await TestNode.Until(async () => await node.Client.ListRunsAsync(succeeded).CountAsync() == 4);
+        Assert.Equal([1, 2], (await node.Client.GetProgram("rules", "ada").QueryAsync<int[]>("seen")).AsEnumerable());
+    }
+
+    private static async Task ApproveAsync(TestNode node)
+    {
+        const string Code = """print(first, refund(order="B"))""";
+        INotebook desk = node.Client.Notebooks.Get("desk");
+        var options = new CellOptions { IdempotencyKey = "second" };
+        await node.Client.PendingCalls.CompleteAsync((await desk.RunAsync(Code, options)).Pending.Single().Id);
+
+        CellResult result = await desk.RunAsync(Code, options with { WaitsForApprovals = true });
+
+        Assert.Equal("refunded A now refunded B\n", result.Output);
+    }
+
+    private static async Task UpgradeAndFinishAsync(TestNode node)
+    {
+        Assert.Equal("8.50", await node.Client.GetProgram("orders", "retained").Call<string>("total"));
+
+        DeploymentPlan plan = (
+            await node.Client.DeployAsync(
+                "orders",
+                TestNode.Source(await File.ReadAllTextAsync(Path.Combine(Sources(), "v3", "orders.py")), "orders.py")
+            )
+        ).Plan!;
+
+        Assert.Equal(3, plan.Tried);
+        Assert.Equal(["second", "third", "placed by v1 for 5.50"], await FinishAsync("behind"));
+        Assert.Equal(["second", "third", "placed by v1 for 9.50"], await FinishAsync("retained"));
+        Assert.Equal(["third", "placed by v2 for 5.50"], await FinishAsync("fresh"));
+
+        async Task<string[]> FinishAsync(string key)
+        {
+            ProgramHandle order = node.Client.GetProgram("orders", key);
+            await order.Call("approve");
+            await order.CallAsync<object?>("place", [], new CallOptions { IdempotencyKey = "placed" });
+            Assert.Equal("remind", (await order.InspectAsync()).Timers.Single().Function);
+            return await order.Call<string[]>("show");
+        }
+    }
+
+    private static string Sources([CallerFilePath] string caller = "") =>
+        Path.Combine(Path.GetDirectoryName(caller)!, "../../fixtures/FrozenStores");
+
+    private sealed class Refunds : INotebookToolProvider
+    {
+        private static readonly NotebookTool Refund = new("refund", (arguments, _, _) =>
+            Task.FromResult(JsonSerializer.SerializeToElement($"now refunded {arguments.GetProperty("order")}"))
+        )
+        {
+            ParameterSchema = JsonElement.Parse("""{"type":"object","properties":{"order":{"type":"string"}}}"""),
+            RequiresApproval = true,
+        };
+
+        public ValueTask<IEnumerable<NotebookTool>> GetToolsAsync(
+            NotebookContext notebook,
+            CancellationToken cancellationToken
+        ) => new([Refund]);
+    }
+}
