@@ -109,6 +109,35 @@ public sealed class ScaleTests : StoreTest
         Assert.InRange(database.Work, 1, Dormant / 2);
     }
 
+    [PostgreSqlFact]
+    public async Task An_erasure_does_not_read_all_rows_of_a_tenant_that_is_newer_than_the_statistics()
+    {
+        const int Events = 3000;
+        MeasuredDatabase database = Measure();
+        await using var store = new ProgramStore(database, Options, NullLogger.Instance);
+        await DeployAsync("app");
+        Add("id + 1");
+        Database.Execute("ANALYZE iridium_event, iridium_run");
+        Add("id");
+
+        database.Work = 0;
+        Assert.Equal((10, false), await new SubjectEraser(database, Tenant, "order-7").ErasePageAsync());
+
+        Assert.InRange(database.Work, 1, Events / 2);
+
+        void Add(string tenant) =>
+            Database.Execute(
+                $"""
+                WITH e AS (
+                    INSERT INTO iridium_event (tenant, id_hash, source_hash, content_hash, published_at, subject, data)
+                    SELECT {tenant}, i, i, i, now(), 'order-' || i / 10, ''
+                    FROM iridium_tenant, generate_series(1, {Events}) i WHERE name = '{Tenant}' RETURNING *)
+                INSERT INTO iridium_run (tenant, event, deployment, program, key, status, started_at, cause)
+                SELECT tenant, number, 'app', 'app/' || subject, number, 'succeeded', now(), '' FROM e
+                """
+            );
+    }
+
     /// <summary>Its clock stands still, or the background count of stored bytes would be measured too.</summary>
     private MeasuredDatabase Measure() =>
         new(SqlDatabase.Create(StoreLocation.Parse(Database.Location), NullLogger.Instance))

@@ -55,7 +55,7 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
         List<(long Event, long Parent)> plain = await transaction.QueryAsync(
             $"""
             SELECT r.event, r.program FROM iridium_event e CROSS JOIN iridium_run r {Db.Index("iridium_run_event")}
-            WHERE e.tenant = {tenant} AND e.number IN {events} AND {Db.Unindexed("e.subject")} IS NOT NULL
+            WHERE e.tenant = {Db.Hidden(tenant)} AND e.number IN {events} AND {Db.Unindexed("e.subject")} IS NOT NULL
                 AND r.tenant = e.tenant AND r.event = e.number
                 AND r.program LIKE '%/{SqlText.Raw(EventNames.OwnKeyPrefix)}%'
             """,
@@ -108,7 +108,9 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
         if (!expected.IsComplete || current.Instances.Except(expected.Instances).Any())
             return (0, true);
         RunTable.DeleteOfEvents(transaction, id, events);
-        transaction.Add($"UPDATE iridium_event SET {EventLog.KeepOnlyId} WHERE tenant = {id} AND number IN {events}");
+        transaction.Add(
+            $"UPDATE iridium_event SET {EventLog.KeepOnlyId} WHERE tenant = {Db.Hidden(id)} AND number IN {events}"
+        );
         return (events.Length, events.Length == PageSize);
     }
 

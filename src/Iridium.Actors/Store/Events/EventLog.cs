@@ -263,7 +263,7 @@ internal sealed class EventLog(SqlDatabase database)
         async ValueTask<bool> ExpireAsync(SqlTransaction transaction, long tenant, long[] numbers)
         {
             await RemoveAsync(transaction, tenant, numbers);
-            SqlText isInPage = $"tenant = {tenant} AND number IN {numbers}";
+            SqlText isInPage = $"tenant = {Db.Hidden(tenant)} AND number IN {numbers}";
             transaction.Add(
                 $"DELETE FROM iridium_event WHERE {isInPage} AND data IS NULL AND published_at <= {now - IdRetention}"
             );
@@ -293,7 +293,7 @@ internal sealed class EventLog(SqlDatabase database)
         List<long> own = await transaction.QueryAsync<long>(
             $"""
             SELECT p.instance FROM iridium_event e CROSS JOIN {RunsWithPrograms}
-            WHERE e.tenant = {tenant} AND e.number IN {numbers} AND {IsFinished} AND {IsOwnInstance}
+            WHERE e.tenant = {Db.Hidden(tenant)} AND e.number IN {numbers} AND {IsFinished} AND {IsOwnInstance}
             """
         );
         List<LockedProgram> ended = await Deletions.LockAsync(transaction, own);
@@ -309,7 +309,9 @@ internal sealed class EventLog(SqlDatabase database)
             $"""
             UPDATE iridium_event AS e
             SET {KeepOnlyId}
-            WHERE tenant = {tenant} AND number IN {numbers} AND {IsFinished} AND {ImportTable.IsPublished("e")}
+            WHERE tenant = {Db.Hidden(tenant)} AND number IN {numbers} AND {IsFinished} AND {ImportTable.IsPublished(
+                "e"
+            )}
                 AND NOT EXISTS (SELECT 1 FROM {RunsWithPrograms} WHERE {IsOwnInstance})
             RETURNING number
             """

@@ -110,7 +110,7 @@ internal sealed class PackedInstanceTable(SqlDatabase database)
         long[] page = [.. await transaction.QueryAsync<long>(next)];
         if (page.Length == 0)
             return false;
-        transaction.Add(Deletion($"tenant = {job.TenantId} AND number IN {page}"));
+        transaction.Add(Deletion($"tenant = {Db.Hidden(job.TenantId)} AND number IN {page}"));
         transaction.Add($"UPDATE iridium_job SET after_name = CAST({page[^1]} AS TEXT) WHERE id = {job.Id}");
         return page.Length == DeletionPage;
     }

@@ -179,7 +179,9 @@ internal sealed class Redeliveries(SqlDatabase database)
     private static void Replace(SqlTransaction transaction, long tenant, PastRun[] runs, List<LockedProgram> programs)
     {
         long[] numbers = [.. runs.Select(run => run.Number)];
-        transaction.Add($"UPDATE iridium_run SET status = 'retried' WHERE tenant = {tenant} AND number IN {numbers}");
+        transaction.Add(
+            $"UPDATE iridium_run SET status = 'retried' WHERE tenant = {Db.Hidden(tenant)} AND number IN {numbers}"
+        );
         foreach (ProgramRecord program in programs.Select(one => one.Record))
         {
             int failures = runs.Count(run => run.Status == RunStatus.Failed && run.Instance == program.Instance);
@@ -245,7 +247,9 @@ internal sealed class Redeliveries(SqlDatabase database)
                 CASE WHEN status = 'failed' THEN (SELECT p.unobserved_failures - p.dismissed_failures
                     FROM iridium_program p WHERE p.instance = r.instance AND p.ended_at IS NULL) END AS open_failures
             FROM iridium_run r {Db.Index("iridium_run_event")}
-            WHERE tenant = {tenant} AND event IN {numbers} AND {Db.Unindexed("deployment")} = {scope.Deployment}
+            WHERE tenant = {tenant} AND event IN {numbers} AND {Db.Unindexed(
+                "deployment"
+            )} = {scope.Deployment}
                 AND status <> 'retried'
             ORDER BY event, number
             """,

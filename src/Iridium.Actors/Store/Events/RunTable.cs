@@ -122,7 +122,7 @@ internal sealed class RunTable(SqlDatabase database)
         transaction.Add(
             $"""
             UPDATE iridium_run SET status = {status}, ended_at = started_at, outcome = {reason:encoded}
-            WHERE tenant = {tenant} AND number IN {runs}
+            WHERE tenant = {Db.Hidden(tenant)} AND number IN {runs}
             """
         );
     }
@@ -177,7 +177,9 @@ internal sealed class RunTable(SqlDatabase database)
         transaction.Add(
             $"""
             UPDATE {ByInstance} SET instance = NULL, {Closed(InstanceDeleted, Db.Now)}
-            WHERE tenant = {tenant} AND instance IN {instances} AND instance IS NOT NULL AND event IS NOT NULL
+            WHERE tenant = {Db.Hidden(
+                tenant
+            )} AND instance IN {instances} AND instance IS NOT NULL AND event IS NOT NULL
             """
         );
 
@@ -192,13 +194,13 @@ internal sealed class RunTable(SqlDatabase database)
         transaction.Add(
             $"""
             UPDATE {ByInstance} SET {Closed(reason, $"{now}")}
-            WHERE tenant = {tenant} AND instance IN {instances} AND instance IS NOT NULL
+            WHERE tenant = {Db.Hidden(tenant)} AND instance IN {instances} AND instance IS NOT NULL
                 AND (ended_at IS NULL OR status = 'failed')
             """
         );
 
     public static void DeleteOfEvents(SqlTransaction transaction, long tenant, long[] events) =>
-        transaction.Add($"DELETE FROM iridium_run WHERE tenant = {tenant} AND event IN {events}");
+        transaction.Add($"DELETE FROM iridium_run WHERE tenant = {Db.Hidden(tenant)} AND event IN {events}");
 
     /// <summary>Selects a tenant's finished runs of calls and timers, the oldest first.</summary>
     public static SqlText OldestOfCalls(long tenant) =>

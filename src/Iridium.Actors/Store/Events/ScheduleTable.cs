@@ -170,7 +170,9 @@ internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
         var routed = new RoutedEvent(tenant, EventLog.NumberOf(tenant, identity), occurrence, now);
         SqlQuery<long> unfinished = transaction.Add<long>(
             $"""
-            SELECT e.id_hash FROM iridium_event e WHERE e.tenant = {tenant} AND e.id_hash IN {schedule.Unfinished}
+            SELECT e.id_hash FROM iridium_event e WHERE e.tenant = {Db.Hidden(
+                tenant
+            )} AND e.id_hash IN {schedule.Unfinished}
                 AND (SELECT 1 FROM iridium_run r {Db.Index("iridium_run_event")}
                     WHERE r.tenant = e.tenant AND r.event = e.number AND r.ended_at IS NULL
                         AND {Db.Unindexed("r.deployment")} = {subscriber.Deployment} LIMIT 1) IS NOT NULL

@@ -46,6 +46,13 @@ internal static class Db
     /// <remarks>Otherwise a short array always looks cheaper than the saved plan, and is planned each time.</remarks>
     public static SqlText InFew(long[] values) => $"{{in_few {values}}}";
 
+    /// <summary>Returns a tenant's id in a form whose value the planner does not see.</summary>
+    /// <remarks>
+    /// PostgreSQL expects one row of a tenant that is newer than its statistics. It would then read all rows of the
+    /// tenant, instead of looking up several keys.
+    /// </remarks>
+    public static SqlText Hidden(long tenant) => $"{{hidden {tenant}}}";
+
     /// <summary>Has SQLite search a table by an index.</summary>
     public static SqlText Index(string name) => $"{{index {SqlText.Raw(name)}}}";
 

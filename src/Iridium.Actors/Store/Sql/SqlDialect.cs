@@ -16,6 +16,7 @@ internal sealed partial class SqlDialect
         ("skip_locked", "", "FOR NO KEY UPDATE SKIP LOCKED"),
         ("share", "", "FOR KEY SHARE"),
         ("exclusive", "", "FOR UPDATE"),
+        ("hidden", "@", "(SELECT CAST(@ AS BIGINT))"),
         ("if_concurrent", "", "@"),
         ("in", "IN (SELECT value FROM json_each(@))", "= ANY(@)"),
         ("in_few", "IN (SELECT value FROM json_each(@))", "= ANY(CAST((SELECT @) AS BIGINT[]))"),
