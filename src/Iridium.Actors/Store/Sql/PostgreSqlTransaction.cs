@@ -25,7 +25,7 @@ internal sealed class PostgreSqlTransaction(
     /// <summary>The index of the statement that follows <c>BEGIN</c>.</summary>
     private const int SettingsStatement = 1;
 
-    /// <summary>A connection plans its statements again after this many of them, on average.</summary>
+    /// <summary>A connection plans its statements again after this many of them.</summary>
     /// <remarks>
     /// While a table is nearly empty, all indexes that begin with the tenant cost the same, and a plan can search any
     /// of them by the tenant alone. PostgreSQL would keep that plan until it next analyzes the table. Transactions are
@@ -49,6 +49,10 @@ internal sealed class PostgreSqlTransaction(
     /// switches change how Npgsql converts a <see cref="DateTimeOffset"/>.
     /// </summary>
     private static readonly DateTimeOffset Epoch = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    /// <summary>How many statements each connection has run with its plans, by its server's process id.</summary>
+    /// <remarks>Npgsql keeps no state for a pooled connection. Two that share an entry only replan unevenly.</remarks>
+    private static readonly int[] PlanAges = new int[4096];
 
     private readonly CancellationTokenSource _abandoned = new();
     private readonly int _marker = Random.Shared.Next();
@@ -122,8 +126,13 @@ internal sealed class PostgreSqlTransaction(
 
     public ValueTask CommitAsync()
     {
-        if (_marker % ReplanInterval < _statements)
+        ref int age = ref PlanAges[(uint)connection.ProcessID % PlanAges.Length];
+        age += _statements;
+        if (age >= ReplanInterval)
+        {
+            age = 0;
             Add($"DISCARD PLANS");
+        }
         Add($"COMMIT");
         _isCommitting = true;
         return FlushAsync();
