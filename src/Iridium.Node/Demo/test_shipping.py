@@ -1,3 +1,5 @@
+from decimal import Decimal
+
 import shipping
 from iridium import publish
 
@@ -6,7 +8,7 @@ def carriers_for(address):
     carriers = []
     shipping.charge = lambda order, amount: None
     shipping.ship = lambda order, carrier: carriers.append(carrier)
-    publish("order.placed", {"customer": "ada", "address": address, "total": 9}, subject="order-1")
+    publish("order.placed", {"customer": "ada", "address": address, "total": Decimal(9)}, subject="order-1")
     return carriers
 
 
