@@ -307,7 +307,9 @@ internal sealed class PbmCommands
             Node = node,
             program.File,
             State = program.Status.ToName(),
-            Code = program.Status is ProgramStatus.Completed or ProgramStatus.Failed ? program.ExitCode : (int?)null,
+            Code = program is { HasEnded: true, Status: ProgramStatus.Completed or ProgramStatus.Failed }
+                ? program.ExitCode
+                : (int?)null,
             Instructions = program.Fuel,
             program.Restarts,
             Seconds = Math.Round((DateTimeOffset.UtcNow - program.CreatedAt).TotalSeconds, 3),

@@ -110,7 +110,7 @@ public sealed class TestClockTests(ITestOutputHelper output) : IAsyncLifetime
 
         await Node.Transmitter.WakeAsync(program.Id);
         await _host.Clock.AdvanceAsync(TimeSpan.FromSeconds(5));
-        Assert.False((await program.DescribeAsync()).Status.IsFinal);
+        Assert.False((await program.DescribeAsync()).HasEnded);
         await _host.Clock.AdvanceAsync(TimeSpan.FromSeconds(2));
         Assert.Equal(ProgramStatus.Completed, (await program.DescribeAsync()).Status);
     }

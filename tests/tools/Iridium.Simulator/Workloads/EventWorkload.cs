@@ -208,7 +208,7 @@ internal sealed class EventWorkload(Simulation world, Clients clients) : Workloa
                 try
                 {
                     ProgramDescription before = await Clients.HandleOf(node, instance).DescribeAsync();
-                    if (!before.Status.IsFinal)
+                    if (!before.HasEnded)
                         await Clients.HandleOf(node, instance).DismissFailuresAsync();
                     return before;
                 }
@@ -218,7 +218,7 @@ internal sealed class EventWorkload(Simulation world, Clients clients) : Workloa
                     return null;
                 }
             });
-            isOver = wereFaultsOver && waiting == 0 && found is null or { Status.IsFinal: true };
+            isOver = wereFaultsOver && waiting == 0 && found is null or { HasEnded: true };
         }
         if (rest is [var failed, ..] && World.Items.IsSafe(failed.Item))
             Check(
