@@ -143,7 +143,7 @@ internal sealed partial class OutboxRelay(
         long began = Stopwatch.GetTimestamp();
         try
         {
-            if (pass.UsesBatches)
+            if (pass.SingleRows == 0)
                 await PublishTogetherAsync(page, tenant, pass, done);
             foreach (OutboxEvent row in page.Skip(done.Count).Where(row => !held.Contains(row.Subject)))
             {
@@ -189,7 +189,8 @@ internal sealed partial class OutboxRelay(
         catch (Exception failure) when (failure is not (StoreUnavailableException or OperationCanceledException))
         {
             // The row is tried again alone, which finds out whether the fault is its own.
-            pass.UsesBatches = failure is QuotaExceededException { RetryAfter: not null } && receipts.Count > 0;
+            if (failure is not QuotaExceededException { RetryAfter: not null } || receipts.Count == 0)
+                pass.SingleRows = PageRows;
         }
         finally
         {
@@ -206,6 +207,7 @@ internal sealed partial class OutboxRelay(
         {
             // If the database ignores case, the pass also finds the rows of another tenant.
             await PublishAsync(iridium.ForTenant(row.Tenant), row, pass);
+            pass.SingleRows = Math.Max(0, pass.SingleRows - 1);
             return true;
         }
         catch (Exception failure) when (failure is PayloadTooLargeException || !AffectsAllEvents(failure))
@@ -233,7 +235,7 @@ internal sealed partial class OutboxRelay(
             catch (IdempotencyKeyConflictException conflict)
             {
                 pass.Conflict = ((row.Tenant, row.CloudEvent), conflict);
-                pass.UsesBatches = false;
+                pass.SingleRows = PageRows;
             }
         }
         // No attempt can succeed, and the event is not the one that has this id. So it needs another, which is the
@@ -286,8 +288,9 @@ internal sealed partial class OutboxRelay(
         /// <summary>The subjects of the rows that it could not publish.</summary>
         public List<string> Held { get; } = [];
 
-        /// <summary>False after a rejection, or each batch would use the rate that a single attempt needs.</summary>
-        public bool UsesBatches { get; set; } = true;
+        /// <summary>How many rows it publishes one by one before the next batch.</summary>
+        /// <remarks>If a rejected batch were repeated at once, it would use the rate that a single row needs.</remarks>
+        public int SingleRows { get; set; }
 
         /// <summary>The latest event whose id was taken. Trying that id again could use all of a low rate.</summary>
         public ((string Tenant, string CloudEvent) Event, Exception Error)? Conflict { get; set; }
