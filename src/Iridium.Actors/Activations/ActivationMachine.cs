@@ -320,10 +320,10 @@ internal sealed class ActivationMachine
             OnLost(lost);
     }
 
-    /// <summary>The program's worker must make room for another.</summary>
-    public void OnEvict()
+    /// <inheritdoc cref="Workers.IWorkerUser.Evict"/>
+    public void OnEvict(bool isUrgent)
     {
-        if (_phase <= Phase.Running && _passivator.TryEvict())
+        if (_phase <= Phase.Running && _passivator.TryEvict(isUrgent))
             Continue();
     }
 

@@ -20,6 +20,7 @@ internal sealed class Passivator(
 
     private long _usedAt = host.Milliseconds;
     private Eviction _eviction;
+    private bool _isUrgent;
     private long _overdueAt;
     private CommitRule? _lastCommit;
 
@@ -75,8 +76,9 @@ internal sealed class Passivator(
     }
 
     /// <returns>False if the program has been evicted already.</returns>
-    public bool TryEvict()
+    public bool TryEvict(bool isUrgent)
     {
+        _isUrgent |= isUrgent;
         if (_eviction != Eviction.None)
             return false;
         _eviction = Eviction.Requested;
@@ -93,7 +95,9 @@ internal sealed class Passivator(
     /// </remarks>
     public bool CheckEviction()
     {
-        if (_eviction == Eviction.Requested && ((steps.IsLive && row.IsClaimed) || host.FindOverrun() is not null))
+        // An overdue program's other tasks and calls stand still for as long as its slowest host function takes.
+        bool mayStop = _eviction == Eviction.Requested && (_isUrgent || !host.IsInHostFunction);
+        if (mayStop && ((steps.IsLive && row.IsClaimed) || host.FindOverrun() is not null))
         {
             _eviction = Eviction.Overdue;
             _overdueAt = host.Milliseconds;

@@ -186,8 +186,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
             case ActivationCommand.Passivate passivate:
                 _machine.OnPassivate(passivate.Reason);
                 break;
-            case ActivationCommand.Evict:
-                _machine.OnEvict();
+            case ActivationCommand.Evict evict:
+                _machine.OnEvict(evict.IsUrgent);
                 break;
             case ActivationCommand.Discard discard:
                 _machine.OnDiscard(discard.Status);

@@ -98,7 +98,7 @@ internal sealed class WorkerSeat(Activation activation, WorkerPool pool, Request
 
     public void OnReady() => actor.Tell(new ActivationCommand.Continue(), ActorRefs.NoSender);
 
-    public void Evict() => actor.Tell(new ActivationCommand.Evict(), ActorRefs.NoSender);
+    public void Evict(bool isUrgent) => actor.Tell(new ActivationCommand.Evict(isUrgent), ActorRefs.NoSender);
 
     public void OnLost(WorkerLost lost) => actor.Tell(lost, ActorRefs.NoSender);
 

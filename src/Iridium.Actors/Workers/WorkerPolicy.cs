@@ -14,6 +14,9 @@ internal enum WorkerPhase
 /// <summary>What the <see cref="WorkerPolicy"/> knows about a worker. Times are in monotonic milliseconds.</summary>
 internal class WorkerState
 {
+    /// <summary>The tenant for whose programs it is a dedicated worker; otherwise null.</summary>
+    public string? Tenant { get; set; }
+
     public WorkerPhase Phase { get; private set; }
 
     /// <summary>When its phase began. After crashes, a worker's wait begins in the future.</summary>
@@ -85,10 +88,7 @@ internal sealed class WorkerPolicy(int maxWorkers, long maxBytes, int maxStarts)
     public List<WorkerState> Decide(IReadOnlyList<WorkerState> workers, long now)
     {
         List<WorkerState> changed = [];
-        List<WorkerState> queue =
-        [
-            .. workers.Where(one => one.Phase == WorkerPhase.Waiting && one.Since <= now).OrderBy(one => one.Since),
-        ];
+        List<WorkerState> queue = QueueOf(workers, now);
         while (FindStart(workers, queue, now) is { } start)
         {
             queue.Remove(start);
@@ -110,8 +110,10 @@ internal sealed class WorkerPolicy(int maxWorkers, long maxBytes, int maxStarts)
             else if (MayEvict(extra, now))
                 Move(extra, WorkerPhase.Leaving);
         }
-        WorkerState[] next = [.. queue.Where(one => one.Phase == WorkerPhase.Waiting).Take(Math.Max(1, starts))];
-        while (FindVictim(workers, next, now) is { } victim)
+        queue.RemoveAll(one => one.Phase != WorkerPhase.Waiting);
+        WorkerState[] next = [.. queue.Take(Math.Max(1, starts))];
+        int wanted = Math.Max(next.Length, IndexOfStart(workers, queue, now) + 1);
+        while (FindVictim(workers, next, wanted, now) is { } victim)
             Move(victim, WorkerPhase.Leaving);
         return changed;
 
@@ -124,6 +126,24 @@ internal sealed class WorkerPolicy(int maxWorkers, long maxBytes, int maxStarts)
 
     /// <summary>Returns whether one more process is within the limits.</summary>
     public bool HasRoom(IEnumerable<WorkerState> workers, long now) => Fits(Measure(workers, now), more: 1);
+
+    /// <summary>Returns the workers that wait for room, in their order.</summary>
+    /// <remarks>
+    /// A request that hangs keeps an evicted worker for minutes. Without a bound, its tenant would gain another
+    /// worker's room with each eviction.
+    /// </remarks>
+    private static List<WorkerState> QueueOf(IReadOnlyList<WorkerState> workers, long now)
+    {
+        ILookup<string?, WorkerState> stuck = workers.Where(one => IsStuck(one, now)).ToLookup(one => one.Tenant);
+        return
+        [
+            .. from one in workers
+            where one.Phase == WorkerPhase.Waiting && one.Since <= now
+            where one.Tenant is null || stuck[one.Tenant].Count() <= MaxExtra
+            orderby one.Since
+            select one,
+        ];
+    }
 
     private static bool IsIdle(WorkerState worker, long now) => now - worker.UsedAt >= IdleMilliseconds;
 
@@ -156,12 +176,18 @@ internal sealed class WorkerPolicy(int maxWorkers, long maxBytes, int maxStarts)
     /// </remarks>
     private WorkerState? FindStart(IReadOnlyList<WorkerState> workers, List<WorkerState> queue, long now)
     {
+        int index = IndexOfStart(workers, queue, now);
+        return index >= 0 && Fits(Measure(workers, now), more: index + 1) ? queue[index] : null;
+    }
+
+    /// <returns>The place in the queue of the first worker whose kind may start; -1 if there is none.</returns>
+    private int IndexOfStart(IReadOnlyList<WorkerState> workers, List<WorkerState> queue, long now)
+    {
         if (queue.Count == 0)
-            return null;
+            return -1;
         bool mayStartNative = FreeStarts(workers, isNative: true, now) > 0;
         bool mayStartManaged = FreeStarts(workers, isNative: false, now) > 0;
-        int index = queue.FindIndex(one => one.IsNative ? mayStartNative : mayStartManaged);
-        return index >= 0 && Fits(Measure(workers, now), more: index + 1) ? queue[index] : null;
+        return queue.FindIndex(one => one.IsNative ? mayStartNative : mayStartManaged);
     }
 
     private int FreeStarts(IReadOnlyList<WorkerState> workers, bool isNative, long now) =>
@@ -174,11 +200,12 @@ internal sealed class WorkerPolicy(int maxWorkers, long maxBytes, int maxStarts)
     /// Chooses the least recently used worker, or of busy ones the oldest. When workers have outgrown the memory, those
     /// with more than a quarter of it go first.
     /// </summary>
-    /// <param name="next">The waiting workers to make room for.</param>
-    private WorkerState? FindVictim(IReadOnlyList<WorkerState> workers, WorkerState[] next, long now)
+    /// <param name="next">The waiting workers for which a busy one may have to make room.</param>
+    /// <param name="wanted">For how many idle workers make room: those, and any that the next start passes.</param>
+    private WorkerState? FindVictim(IReadOnlyList<WorkerState> workers, WorkerState[] next, int wanted, long now)
     {
         var staying = Measure(workers.Where(one => one.Phase != WorkerPhase.Leaving || IsStuck(one, now)), now);
-        if (Fits(staying, next.Length))
+        if (Fits(staying, wanted))
             return null;
         // A busy worker would have to start again, so the queue first waits a turn for one to become idle.
         bool takesBusy = !Fits(staying, next.Count(one => HasLastedTurn(one, now)));

@@ -21,7 +21,8 @@ internal interface IWorkerUser
     void OnReady();
 
     /// <summary>Asks it to release the worker.</summary>
-    void Evict();
+    /// <param name="isUrgent">Whether another worker needs the room. Otherwise it waits for a good moment.</param>
+    void Evict(bool isUrgent);
 
     void OnLost(WorkerLost lost);
 }
@@ -150,7 +151,7 @@ internal sealed class WorkerPool(
                 return null;
             if (environment.Milliseconds - entry.Since >= WorkerPolicy.TurnMilliseconds)
                 return null;
-            user.Evict();
+            user.Evict(isUrgent: true);
             return Use(entry, user);
         }
     }
@@ -363,6 +364,7 @@ internal sealed class WorkerPool(
             : Add(DirectTransport.Start(vm.Threads, vm.Jit), settings: null);
         Invariant.Require(entry.Worker.Key is null, "A worker never serves a second key.");
         entry.Worker.Key = key;
+        entry.Tenant = key is { Kind: IsolationKind.Dedicated, Role: WorkerRole.Programs } ? key.Owner : null;
         if (key.IsProcess && !_isDisposed)
             _spareSettings = SettingsOf(key) with { IsNative = HasNative };
         return entry;
@@ -464,17 +466,16 @@ internal sealed class WorkerPool(
         if (wasCurrent && entry.Worker.Key is { } key)
             _leaving[key] = entry;
         foreach (IWorkerUser user in entry.Users)
-            user.Evict();
+            user.Evict(isUrgent: true);
         StopIfAbandoned(entry);
     }
 
     /// <summary>Empties a native worker whose key needs the JIT. A prompt would be lost, so it stays behind.</summary>
-    private static void MoveOut(Entry entry, long now)
+    /// <remarks>It stays in the phase Running, so that the policy can evict it if its room is needed.</remarks>
+    private static void MoveOut(Entry entry)
     {
-        if (!entry.Users.Any(user => user.IsPinned))
-            entry.Enter(WorkerPhase.Leaving, now);
         foreach (IWorkerUser user in entry.Users.Where(user => !user.IsPinned))
-            user.Evict();
+            user.Evict(isUrgent: false);
     }
 
     private static void StopIfAbandoned(Entry entry)
@@ -552,7 +553,7 @@ internal sealed class WorkerPool(
         if (entry.Worker.TakeNeedForJit())
             RequireJit(key);
         if (entry.Phase == WorkerPhase.Running && IsNative(entry) && _neededJitAt.ContainsKey(key))
-            MoveOut(entry, now);
+            MoveOut(entry);
         long idle = now - entry.UsedAt;
         double maxIdle =
             key.Role == WorkerRole.Tools

@@ -138,7 +138,7 @@ internal static class WorkerRequests
 
         public void OnReady() { }
 
-        public void Evict() { }
+        public void Evict(bool isUrgent) { }
 
         public void OnLost(WorkerLost lost) { }
     }

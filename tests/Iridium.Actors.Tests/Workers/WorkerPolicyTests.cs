@@ -92,6 +92,34 @@ public sealed class WorkerPolicyTests
     }
 
     [Fact]
+    public void On_a_full_node_idle_workers_make_room_for_a_native_start_that_passes_a_managed_one()
+    {
+        var starting = new WorkerState();
+        starting.Enter(WorkerPhase.Starting, 0);
+        var native = new WorkerState { IsNative = true };
+        List<WorkerState> workers = [Running(1), Running(2), Running(3), starting, new(), native];
+        var policy = new WorkerPolicy(4, 1 << 30, maxStarts: 1);
+
+        workers.RemoveAll(policy.Decide(workers, now: 1000).Contains);
+
+        Assert.Equal([native], policy.Decide(workers, now: 1000));
+    }
+
+    [Fact]
+    public void A_tenant_whose_workers_cannot_leave_does_not_collect_the_room_of_others()
+    {
+        WorkerState[] stuck = [new() { Tenant = "slow" }, new() { Tenant = "slow" }, new() { Tenant = "slow" }];
+        foreach (WorkerState worker in stuck)
+            worker.Enter(WorkerPhase.Leaving, 0);
+        var successor = new WorkerState { Tenant = "slow" };
+        var other = new WorkerState { Tenant = "other" };
+        var policy = new WorkerPolicy(4, 1 << 30, maxStarts: 2);
+
+        Assert.Equal([other], policy.Decide([.. stuck, successor, other], Turn));
+        Assert.Equal([successor], policy.Decide([.. stuck[1..], successor, other], Turn));
+    }
+
+    [Fact]
     public void When_workers_outgrow_the_memory_a_large_one_leaves()
     {
         WorkerState[] workers = [Running(1, 200), Running(2, 200), Running(3, 200), Running(Turn, 500)];

@@ -47,7 +47,7 @@ public sealed class PassivatorTests
     public void An_evicted_program_gets_one_timeout_for_its_host_functions_and_starts_no_more()
     {
         _test.World.Answers["IsInHostFunction"] = true;
-        _passivator.TryEvict();
+        _passivator.TryEvict(isUrgent: true);
         Assert.False(_passivator.DefersCalls);
 
         Assert.False(_passivator.CheckEviction());
@@ -61,7 +61,7 @@ public sealed class PassivatorTests
     {
         _test.World.Answers["IsInHostFunction"] = true;
         _test.World.Answers["IsInHttpRequest"] = true;
-        _passivator.TryEvict();
+        _passivator.TryEvict(isUrgent: true);
         Assert.False(_passivator.CheckEviction());
 
         _test.World.Advance(TimeSpan.FromMinutes(4));
@@ -71,10 +71,21 @@ public sealed class PassivatorTests
     }
 
     [Fact]
+    public void A_program_in_a_host_function_keeps_running_until_its_room_is_needed()
+    {
+        _test.World.Answers["IsInHostFunction"] = true;
+
+        _passivator.TryEvict(isUrgent: false);
+        Assert.Equal((false, false), (_passivator.CheckEviction(), _passivator.DefersCalls));
+        _passivator.TryEvict(isUrgent: true);
+        Assert.Equal((false, true), (_passivator.CheckEviction(), _passivator.DefersCalls));
+    }
+
+    [Fact]
     public void Neither_an_eviction_nor_memory_pressure_interrupts_a_replay()
     {
         _test.StepTo(new ProgramState { IsRecovering = true });
-        _passivator.TryEvict();
+        _passivator.TryEvict(isUrgent: true);
 
         Assert.False(_passivator.CheckEviction());
         Assert.True(_passivator.TryDecline(Passivation.Pressure));
