@@ -88,7 +88,7 @@ internal static class RestoreMerge
             return;
         // The tasks continue, but their callers have had their results or failures.
         foreach (long task in loop.Tasks.Keys.ToArray())
-            loop.Tasks[task] = new Call { Function = loop.Tasks[task].Function, Mode = (int)CallMode.OneWay };
+            loop.Tasks[task] = Detach(loop.Tasks[task], key: $"restored-{past.Causation.Salt}-{task}");
         loop.Cancellations.Clear();
         loop.Deadlines.Clear();
         // The other calls are made again, but one that had been cancelled must not run.
@@ -135,6 +135,24 @@ internal static class RestoreMerge
         T[] kept = [.. items];
         field.Clear();
         field.AddRange(kept);
+    }
+
+    /// <summary>Returns a call without a caller, for a task that continues.</summary>
+    /// <remarks>
+    /// A handler must still keep its event's own instance, or hold its subject's next event. The inbox tracks that by
+    /// key, and the original key has a result already.
+    /// </remarks>
+    private static Call Detach(Call original, string key)
+    {
+        var call = new Call { Function = original.Function, Mode = (int)CallMode.OneWay };
+        if (original.Event is not { IsSerial: true })
+            return call;
+        call.Event = original.Event;
+        call.Sender = original.Sender;
+        call.At = original.At;
+        call.IdempotencyKey = key;
+        call.IsRetained = true;
+        return call;
     }
 
     /// <summary>A restore neither opens nor closes a failure, so a serial handler's holds events as before.</summary>

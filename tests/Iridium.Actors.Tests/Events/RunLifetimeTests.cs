@@ -100,6 +100,36 @@ public sealed class RunLifetimeTests : EventTest
         await NotesAsync("begin bad", "end bad", "begin next", "end next");
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData(", per='subject', serial=True")]
+    public async Task A_handler_that_waits_at_a_restored_point_keeps_its_instance_and_its_place(string form)
+    {
+        string source = $"""
+            released = []
+            def release(): released.append(1)
+            @on("go"{form})
+            async def go(event):
+                await until(lambda: released or event.data == "next")
+                note(event.data)
+            """;
+        await StartNodeAsync();
+        await DeployAsync("app", source);
+        await PublishAsync("go", "first");
+        await RunsAsync(RunStatus.Waiting, 1);
+        ProgramHandle app = Client.GetProgram((await Client.ListProgramsAsync().SingleAsync()).Id);
+
+        await app.RestoreAsync(RestorePoint.AtEntry(Database.Count("iridium_journal")));
+
+        await PublishAsync("go", "next");
+        await (form is "" ? NotesAsync("next") : ReasonAsync("still handling"));
+        await app.Call("release");
+        await (form is "" ? NotesAsync("first") : NotesAsync("first", "next"));
+        await Until(() => Alive() == (form is "" ? 0 : 1));
+        await RunsAsync(RunStatus.Waiting, 0);
+        await Host.AssertIntactAsync();
+    }
+
     [Fact]
     public async Task A_run_that_starts_anew_does_not_replace_one_of_an_earlier_instance()
     {
