@@ -284,9 +284,8 @@ internal sealed class HostCallLedger(
         {
             case PendingCallStatus.Pending:
                 TimeSpan left = call.ExpiresAt - node.Clock.Now;
-                return HostResultData.Deferred(
-                    TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(left.TotalMilliseconds)))
-                );
+                var wait = TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(left.TotalMilliseconds)));
+                return HostResultData.Deferred(wait) with { IsUndecided = true };
             case PendingCallStatus.Failed:
                 return HostResultData.Error(isApproval ? "HostRejected" : "HostError", call.Message ?? "");
             case PendingCallStatus.Expired:

@@ -52,11 +52,14 @@ internal sealed class ReplyRouter(Activation activation, IReplyHost host)
 
     /// <summary>
     /// Returns whether an effect is a reply that would be wrong if this activation had been replaced. Its successor may
-    /// know further calls, and a retry may have reopened one that has failed.
+    /// know further calls, and a retry may have reopened one that has failed. Nor would the successor keep a promise to
+    /// wake an event after a handler that it has finished already.
     /// </summary>
     public bool NeedsOwnership(ProgramEffect effect) =>
-        effect is ProgramEffect.Respond { Response: Failed failure } respond
-        && failure.Kind is FailureKind.CallNotFound or FailureKind.Raised or FailureKind.Limit
+        effect is ProgramEffect.Respond respond
+        && respond.Response
+            is Failed { Kind: FailureKind.CallNotFound or FailureKind.Raised or FailureKind.Limit }
+                or Busy { WakesEvents: true }
         && _requesters.IsAboutCall(respond.Requester);
 
     /// <summary>Passes on a worker's response.</summary>

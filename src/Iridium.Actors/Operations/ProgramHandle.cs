@@ -484,7 +484,12 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             IdempotencyKey = failed.IdempotencyKey,
             Depth = failed.Depth,
             Event = failed.IsSerial is { } isSerial
-                ? new EventMark(Position: 0, isSerial) { Replaces = failed.Run, Signature = failed.Signature }
+                ? new EventMark(Position: 0, isSerial)
+                {
+                    Replaces = failed.Run,
+                    Signature = failed.Signature,
+                    PublishedAt = failed.PublishedAt,
+                }
                 : null,
         };
         var request = new PendingRequest(id, invoke);

@@ -21,6 +21,9 @@ internal sealed record HostResultData(byte[]? Value, string Type, string Message
     /// <summary>If the call is pending, how long it can still wait. It then has no outcome yet.</summary>
     public TimeSpan? DeferredFor { get; init; }
 
+    /// <summary>Whether it is pending for an approval or a callback, rather than for a rate limit.</summary>
+    public bool IsUndecided { get; init; }
+
     /// <summary>Whether the store has rows for the call, which the commit of its outcome must settle.</summary>
     public bool HasRows { get; init; }
 

@@ -302,14 +302,23 @@ internal sealed class EventGate(
     /// </summary>
     public long UnsettledAt => _state.UnsettledAt;
 
-    /// <summary>When the program last ran. For code that waits, that is the start of its wait.</summary>
-    public long ActiveAt => _state.ActiveAt;
+    /// <summary>When the latest plain call or step of the event loop began, in Unix milliseconds.</summary>
+    public long TurnBeganAt => _state.TurnBeganAt;
+
+    /// <summary>Notes that a plain call or a step of the event loop begins.</summary>
+    /// <inheritdoc cref="NoteActivity" path="/param"/>
+    public void BeginTurn(long at = 0)
+    {
+        NoteActivity(at);
+        _state.TurnBeganAt = _state.ActiveAt;
+    }
 
     /// <summary>Notes that the following turns are no longer caused by the latest event.</summary>
     public void Settle() => _state.UnsettledAt = 0;
 
     public void Begin(Call call)
     {
+        BeginTurn(call.At);
         _state.UnsettledAt = Math.Max(0, call.Event?.PublishedAt ?? 0);
         if (call.Event is not null)
             (_state.HasStarted, _state.Depth) = (true, call.Depth);

@@ -32,6 +32,12 @@ internal sealed class HostCallBroker(
     /// <summary>The host calls whose attempt in flight may have missed their decision.</summary>
     private HashSet<long>? _decidedInFlight;
 
+    /// <summary>
+    /// Whether the blocking call's latest attempt has found no decision. It is not stored, because the decision can
+    /// come while the program is paused, and each activation looks for it again.
+    /// </summary>
+    private bool _isUndecided;
+
     public static HostResultData Skipped { get; } =
         HostResultData.Error("HostError", "the call was skipped by an operator");
 
@@ -69,9 +75,11 @@ internal sealed class HostCallBroker(
     /// <summary>Whether the blocked code waits only for time or for <see cref="Operations"/>.</summary>
     public bool IsSleeping => Pending is { Deadline: > 0, Message: 0 } or { AwaitsOperation: true };
 
-    /// <summary>Whether the blocked code sleeps, waits in the event loop, or waits for a pending call.</summary>
-    /// <remarks>Any other call only takes time, as computing does, also between its attempts.</remarks>
-    public bool IsWaiting => Request is HostCallRequest.Sleep or LoopRequest.Wait || Pending is { Deferred: > 0 };
+    /// <summary>Whether the blocked code sleeps, waits in the event loop, or waits for a decision.</summary>
+    /// <remarks>Any other call only takes time, as computing does, also between attempts or at a rate limit.</remarks>
+    public bool IsWaiting =>
+        Request is HostCallRequest.Sleep or LoopRequest.Wait
+        || (_isUndecided && Pending is { Deferred: > 0, Deadline: > 0 });
 
     /// <summary>Whether a host function, or an operation on another program, is in flight.</summary>
     public bool IsCallingHost => Pending is { Deadline: 0, Message: 0, AwaitsOperation: false };
@@ -106,8 +114,6 @@ internal sealed class HostCallBroker(
             Events.Keep(duration);
         if (request is HostCallRequest.Sleep { Duration: var length })
             Events.NoteSleep(machine, length);
-        if (request is HostCallRequest.Sleep or LoopRequest.Wait)
-            Events.NoteActivity();
         HostResultData? result = request switch
         {
             _ when Cells?.Admit(machine, request) is { } denial => denial,
@@ -252,6 +258,8 @@ internal sealed class HostCallBroker(
     {
         bool continues =
             (Pending is not null && number == machine!.HostCalls + 1) || Operations.Find(number) is not null;
+        if (isApplied && Pending?.Deferred == number)
+            _isUndecided = result.IsUndecided;
         if (result.HasRows && !continues)
             gate.Settle(number, isAnswered: isApplied);
         if (_decidedInFlight?.Remove(number) == true)

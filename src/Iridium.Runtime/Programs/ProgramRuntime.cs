@@ -294,10 +294,14 @@ internal sealed class ProgramRuntime
             : Inbox.First?.Event?.PublishedAt ?? 0;
 
     /// <summary>Whether the next timer is a message that becomes due during a wait which keeps events out.</summary>
-    /// <remarks>That can be an approval which the message escalates. An overdue timer keeps its place.</remarks>
+    /// <remarks>
+    /// That can be an approval which the message escalates. A timer keeps its place if it was due before this turn.
+    /// It also does if the wait ends first, as a short sleep does during a pause, unless the code then waits again.
+    /// </remarks>
     private bool IsMessageDueDuringWait =>
         Host is { IsWaiting: true, Events.HoldsTimers: false, NextTimer: { Program: not "" } timer }
-        && timer.Due > Journal.Clock.EndOfMillisecond(Host.Events.ActiveAt);
+        && timer.Due > Journal.Clock.EndOfMillisecond(Host.Events.TurnBeganAt)
+        && !(Host.Deadline < timer.Due);
 
     private bool IsHeld(ScheduledCall timer) => HoldsSchedules && timer.Recurrence is not null;
 

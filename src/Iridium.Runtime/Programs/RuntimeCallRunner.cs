@@ -405,7 +405,7 @@ internal sealed class RuntimeCallRunner(
         if (isInput || (step == LoopStep.Run && Driver.Streak == 0))
             host.Events.Settle();
         // The end of a step is not in the journal, so each activation would take it for new activity.
-        host.Events.NoteActivity();
+        host.Events.BeginTurn();
         current.Begin(step, argument);
     }
 

@@ -53,6 +53,7 @@ internal sealed class RetryBuilder(
         )
         {
             Signature = failed.Event?.Signature,
+            PublishedAt = DateTimeOffset.FromUnixTimeMilliseconds(failed.Event?.PublishedAt ?? 0),
         };
     }
 

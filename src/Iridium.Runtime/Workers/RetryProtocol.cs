@@ -161,6 +161,9 @@ internal abstract record RetryVerdict : CopyResponse
     {
         /// <inheritdoc cref="Protocol.EventMark.Signature"/>
         public string? Signature { get; init; }
+
+        /// <inheritdoc cref="Protocol.EventMark.PublishedAt"/>
+        public DateTimeOffset PublishedAt { get; init; }
     }
 
     /// <summary>A retry with the same idempotency key has been committed.</summary>

@@ -216,6 +216,7 @@ public sealed class EventOrderTests : EventTest
 
     [Theory]
     [InlineData("time.sleep(86400)")]
+    [InlineData("while True: time.sleep(60)")]
     [InlineData("asyncio.run(asyncio.sleep(86400))")]
     public async Task A_message_does_not_wait_for_a_handler_that_sleeps_or_for_the_event_behind_it(string sleep)
     {
@@ -236,6 +237,87 @@ public sealed class EventOrderTests : EventTest
         await ReasonAsync("go() is running");
 
         time.Advance(TimeSpan.FromHours(2));
+
+        await NotesAsync("ring");
+    }
+
+    [Theory]
+    [InlineData("time.sleep(60)")]
+    [InlineData("asyncio.run(asyncio.sleep(60))")]
+    public async Task A_sleep_that_ends_during_a_pause_lets_no_later_message_pass_an_event(string sleep)
+    {
+        string nap = $"@on('nap', per='subject')\ndef nap(event):\n    import time\n    note('nap')\n    {sleep}";
+        FakeTimeProvider time = await RestartWithClockAsync();
+        ProgramHandle app = await DeployAsync("app", Invoice("pass") + nap);
+        await PublishAsync("set");
+        await PublishAsync("nap");
+        await NotesAsync("nap");
+        DateTimeOffset end = time.GetUtcNow().AddMinutes(2);
+        await Until(app, now => now.NextWakeUp < end);
+
+        await PublishDuringPauseAsync("pay", time);
+
+        await NotesAsync("thanks");
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_failed_event_that_starts_anew_still_precedes_the_timers_that_it_has_held(bool isRedelivered)
+    {
+        FakeTimeProvider time = await RestartWithClockAsync();
+        ProgramHandle app = await DeployAsync("app", Invoice("1 / 0"));
+        await PublishAsync("set");
+        await PublishAsync("pay");
+        await RunsAsync(RunStatus.Failed, 1);
+        await ForceAsync(Invoice("wait()"));
+        Released.SetResult();
+        time.Advance(TimeSpan.FromHours(2));
+
+        var failed = new RedeliveryOptions { Since = DateTimeOffset.UnixEpoch, Again = true };
+        if (isRedelivered)
+            await Client.GetDeploymentHandle("app").StartRedeliveryAsync(failed);
+        else
+            await app.RetryAsync(new() { Again = true });
+
+        await NotesAsync("thanks");
+    }
+
+    [Fact]
+    public async Task An_overdue_message_waits_while_an_earlier_event_queues_for_a_rate_limit()
+    {
+        FakeTimeProvider time = await RestartWithClockAsync();
+        await Client.RateLimits.SetAsync("api", tenant: null, new RateLimit { PerSecond = 0.0001 });
+        await DeployAsync("app", "from host import limited\n" + Invoice("limited(); limited()"));
+        await PublishAsync("set");
+        await RunsAsync(RunStatus.Succeeded, 1);
+        await PublishDuringPauseAsync("pay", time);
+        await Until(async () => (await Client.RateLimits.ListAsync()).Single().Waiting == 1);
+
+        await Client.RateLimits.SetAsync("api", tenant: null, new RateLimit());
+
+        await Until(() =>
+        {
+            // The issuer of permits looks at its queues on this clock.
+            time.Advance(TimeSpan.FromMilliseconds(100));
+            return !Notes.IsEmpty;
+        });
+        await NotesAsync("thanks");
+    }
+
+    [Fact]
+    public async Task A_message_does_not_wait_for_an_approval_even_after_a_restart()
+    {
+        FakeTimeProvider time = await RestartWithClockAsync();
+        await DeployAsync("app", "from host import approved\n" + Invoice("approved()"));
+        await PublishAsync("set");
+        await PublishAsync("pay");
+        await PublishAsync("pay");
+        await Until(() => Database.Count("iridium_pending") == 1);
+        await Host.DisposeAsync();
+        time.Advance(TimeSpan.FromHours(2));
+
+        await StartNodeAsync(faults: null, time);
 
         await NotesAsync("ring");
     }
@@ -440,6 +522,42 @@ public sealed class EventOrderTests : EventTest
         await NotesAsync("up", "up");
     }
 
+    [Fact]
+    public async Task A_redelivery_keeps_the_order_of_events_although_the_clock_has_gone_back()
+    {
+        await StartNodeAsync();
+        await PublishAsync("go", 1);
+        var second = new StoredEvent
+        {
+            Type = "go",
+            Id = "2",
+            Source = "/",
+            Json = Google.Protobuf.ByteString.CopyFromUtf8("2"),
+        };
+        DateTimeOffset behind = DateTimeOffset.UtcNow.AddHours(-1);
+        await Host.Services.Session.Store!.Events.AppendAsync(Client.Tenant, [second], behind);
+        await DeployAsync("app", HandlerOf("got", Serial));
+
+        await Client.GetDeploymentHandle("app").StartRedeliveryAsync(new() { Since = DateTimeOffset.UnixEpoch });
+
+        await NotesAsync("got 1", "got 2");
+    }
+
+    [Fact]
+    public async Task An_activation_that_has_been_replaced_does_not_block_an_event()
+    {
+        await StartNodeAsync();
+        await DeployAsync("app", Sync);
+        await PublishAsync("sync", "slow");
+        await RunsAsync(RunStatus.Waiting, 1);
+        Database.Execute("UPDATE iridium_program SET epoch = 1");
+
+        await PublishAsync("sync", "next");
+
+        await ReasonAsync("still handling");
+        Assert.Equal(0, Database.Count("iridium_program WHERE epoch = 1"));
+    }
+
     [Theory]
     [InlineData("send(ring, after=3600)", "ring")]
     [InlineData("link(ring)")]
@@ -563,6 +681,23 @@ public sealed class EventOrderTests : EventTest
 
     private static string Alarm(string timer) =>
         $"def ring(): note('ring')\n@on('set', per='subject')\nasync def arm(event): {timer}\n";
+
+    /// <summary>A reminder for another program, which a payment cancels after its first statement.</summary>
+    private static string Invoice(string first) =>
+        $"""
+            def ring(): note('ring')
+            def thank(): note('thanks')
+            @on('set', per='subject')
+            def arm(event):
+                global timer
+                timer = send(instance('app', 'other').ring, after=3600)
+            @on('pay'{Serial})
+            def pay(event):
+                {first}
+                timer.cancel()
+                send(instance('app', 'other').thank)
+
+            """;
 
     private long Runs(string status) => Database.Count($"iridium_run WHERE status = '{status}' AND event IS NOT NULL");
 

@@ -143,5 +143,7 @@ public abstract class EventTest : IAsyncLifetime
         host.Add("note", (string text) => Notes.Enqueue(text))
             .Add("relay", (string type) => PublishAsync(type))
             .Add("tell", async (string name) => $"{await Client.GetProgram("app", "b").SendAsync(name, [])}")
+            .Add("limited", () => { }, new HostFunctionOptions { RateLimit = "api" })
+            .Add("approved", () => { }, new HostFunctionOptions { RequiresApproval = true })
             .Add("wait", () => Released.Task);
 }

@@ -203,7 +203,6 @@ internal sealed class EventLog(SqlDatabase database)
             ("source_hash", identity.SourceHash),
             ("content_hash", identity.ContentHash),
             ("webhook", isOfWebhook ? header.Source[EventNames.WebhookSourcePrefix.Length..] : null),
-            ("published_at", publishedAt),
             ("expires_at", RunTable.After(publishedAt, Retention)),
             ("imported_by", import),
             ("id", header.Id),
@@ -213,9 +212,18 @@ internal sealed class EventLog(SqlDatabase database)
             ("happened_at", header.At),
             ("data", whole),
         ];
+        // The log is ordered by this time. If a clock that is behind could place an event before an earlier one, a
+        // redelivery would reverse them. The upper bound keeps one absurd reading from dating all later events.
+        SqlText latest = $"""
+            SELECT published_at FROM iridium_event {Db.Index("iridium_event_log")}
+            WHERE tenant = {tenant} AND data IS NOT NULL
+                AND published_at > {publishedAt} AND published_at < {RunTable.After(publishedAt, TimeSpan.FromDays(1))}
+            ORDER BY published_at DESC LIMIT 1
+            """;
+        SqlText at = SqlText.If(import is null, $"COALESCE(({latest}), {publishedAt})", $"{publishedAt}");
         transaction.Add(
             $"""
-            INSERT INTO iridium_event ({columns:names}) VALUES ({columns:values})
+            INSERT INTO iridium_event ({columns:names}, published_at) VALUES ({columns:values}, {at})
             ON CONFLICT (tenant, id_hash, source_hash) DO NOTHING
             """
         );

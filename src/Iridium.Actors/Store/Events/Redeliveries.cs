@@ -23,7 +23,7 @@ internal sealed record RedeliveryScope(
 }
 
 /// <summary>A logged event, and what a redelivery does with it.</summary>
-internal sealed record ExaminedEvent(long Number, StoredEvent Header, long Bytes)
+internal sealed record ExaminedEvent(long Number, StoredEvent Header, DateTimeOffset PublishedAt, long Bytes)
 {
     public Redelivery[] Deliveries { get; init; } = [];
 
@@ -142,7 +142,8 @@ internal sealed class Redeliveries(SqlDatabase database)
             List<ExaminedEvent> page = await ExamineAsync(transaction, scope, PositionOf(job), limit);
             foreach (ExaminedEvent logged in page)
             {
-                var routed = new RoutedEvent(tenant, $"{logged.Number}", logged.Header, now);
+                DateTimeOffset at = logged.Deliveries.Any(one => one.KeepsTime) ? logged.PublishedAt : now;
+                var routed = new RoutedEvent(tenant, $"{logged.Number}", logged.Header, at);
                 foreach (Redelivery delivery in logged.Deliveries.Where(CanQueue))
                     EventRouter.Add(transaction, routed, delivery.Route, logged.Routing);
             }
@@ -230,10 +231,15 @@ internal sealed class Redeliveries(SqlDatabase database)
         SqlQuery<Subscriber> found = EventRouter.ReadSubscribers(transaction, tenant, scope.Deployment);
         List<ExaminedEvent> page = await transaction.QueryAsync(
             $"""
-            SELECT e.number, {EventLog.HeaderColumns}, CAST(length(e.data) AS BIGINT) AS bytes
+            SELECT e.number, {EventLog.HeaderColumns}, e.published_at, CAST(length(e.data) AS BIGINT) AS bytes
             {EventsOf(scope, after)} {EventQueries.InOrder} LIMIT {limit}
             """,
-            row => new ExaminedEvent(row.Long("number"), EventLog.ToHeader(row), row.Long("bytes"))
+            row => new ExaminedEvent(
+                row.Long("number"),
+                EventLog.ToHeader(row),
+                row.Time("published_at"),
+                row.Long("bytes")
+            )
         );
         if (found.Rows is not [var subscriber])
             throw new ProgramSuspendedException($"The deployment '{scope.Deployment}' has been disabled or deleted.");

@@ -24,6 +24,9 @@ internal sealed record Redelivery(EventRoute Route, PastRun? Replaced)
     /// <summary>Whether its instance has failures that stay open. Its events would then stay held.</summary>
     public bool LeavesFailures { get; init; }
 
+    /// <summary>Whether it closes a failure that can hold timers. Those must still wait for the event.</summary>
+    public bool KeepsTime => !Route.IsPlain && Replaced is { OpenFailures: > 0 };
+
     /// <summary>Whether it must pass a failure or the events that it holds, which a row in the inbox cannot.</summary>
     public bool PassesInbox =>
         Route is { IsSerial: true, IsPlain: false } && (LeavesFailures || Replaced is { PrecedesWaiting: true });

@@ -63,7 +63,12 @@ internal sealed record Subject(Timing Timing, bool IsInCanary, Release Latest, R
     /// <summary>An event is stored once. A repetition is routed only if the event has never had a run.</summary>
     public Subject Publish(Event published, Window at)
     {
-        Subject next = Log.Any(one => one.Id == published.Id) ? this : this with { Log = [.. Log, published] };
+        Subject next = Log.Any(one => one.Id == published.Id)
+            ? this
+            : this with
+            {
+                Log = [.. Log, published with { Published = at }],
+            };
         return next[published.Id].IsAddressed ? next : next.Address(published.Id, at);
     }
 
@@ -257,8 +262,9 @@ internal sealed record Subject(Timing Timing, bool IsInCanary, Release Latest, R
     }
 
     /// <summary>A handler that was renamed or added does not make an event new.</summary>
-    private Subject Repeat(Event logged, bool again, Window at)
+    private Subject Repeat(Event logged, bool again, Window now)
     {
+        Window at = again ? TimeOfRepetition(logged, now) : now;
         if (logged is { Purposes.Length: > 1, Changes: > 0, Missed: not "" } or { IsAmbiguous: true })
             return Change(logged.Id, one => one with { IsAmbiguous = true }).Queue(logged.Id, HandlersOf(logged), at);
         Subject next = this;
@@ -270,12 +276,25 @@ internal sealed record Subject(Timing Timing, bool IsInCanary, Release Latest, R
             );
             // A serial handler gets the event before those that its failure holds.
             if (failed is { IsOfInstance: true } && handler.Form == Form.Serial && IsAheadOfWaiting(logged))
-                next = next.RetryAgain(failed, SuccessorOf(failed)!, at);
+                next = next.RetryAgain(failed, SuccessorOf(failed)!, now);
             else if (failed is not null || logged.Missed.Contains(handler.Purpose))
                 queued.Add(handler);
             next = next with { Runs = next.Runs.Without(run => run == failed) };
         }
         return next.Queue(logged.Id, [.. queued], at);
+    }
+
+    /// <summary>A failed event may keep its time. It must, if it alone has held the timers.</summary>
+    private Window TimeOfRepetition(Event logged, Window now)
+    {
+        if (!Failures.Any(run => run.Event == logged.Id))
+            return now;
+        bool holdsTimers =
+            Failures.ToArray() is [{ IsSerial: true }]
+            && Log.Last().Id == logged.Id
+            && !Waiting.Any()
+            && HandlersOf(logged) is [{ IsPlain: false }];
+        return holdsTimers ? logged.Published : now with { Earliest = logged.Published.Earliest };
     }
 
     private bool IsAheadOfWaiting(Event logged) =>

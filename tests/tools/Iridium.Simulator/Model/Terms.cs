@@ -50,6 +50,9 @@ internal readonly record struct Window(TimeSpan Earliest, TimeSpan Latest);
 /// <param name="IsInCanary">Whether a canary gets it if all its handlers are plain.</param>
 internal sealed record Event(string Id, string Purposes, Act Act, bool IsInCanary)
 {
+    /// <summary>When it was first published.</summary>
+    public Window Published { get; init; }
+
     /// <summary>Whether the deployment has been on a receipt, or a redelivery has added it.</summary>
     public bool IsAddressed { get; init; }
 
