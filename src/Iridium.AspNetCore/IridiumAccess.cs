@@ -56,8 +56,8 @@ public sealed class IridiumAccess(IServiceProvider services)
     }
 
     /// <summary>
-    /// Serves a request in its tenant's turn, and charges the tenant for the node's CPU time, the reads of the store,
-    /// the body and the response. It checks no permissions.
+    /// Serves a request with a permit of its tenant, and charges the tenant for the node's CPU time, the reads of the
+    /// store, the body and the response. It checks no permissions.
     /// </summary>
     /// <param name="context">The request, whose body has not been read.</param>
     /// <param name="tenant">
@@ -108,8 +108,8 @@ public sealed class IridiumAccess(IServiceProvider services)
     }
 
     /// <summary>
-    /// Waits for a turn for a cheap request that belongs to no tenant, such as one for a static file. All such requests
-    /// together count as one more tenant.
+    /// Waits for a permit for a cheap request that belongs to no tenant, such as one for a static file. All such
+    /// requests together count as one more tenant.
     /// </summary>
     /// <param name="context">The request. The wait ends early if its client leaves.</param>
     public Task ThrottleAnonymousAsync(HttpContext context)

@@ -31,7 +31,7 @@ internal sealed partial class OutboxRelay(
     private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Bounds the pages in memory, and the relay's share of the application's connections.</summary>
-    private readonly SemaphoreSlim _turns = new(16);
+    private readonly SemaphoreSlim _permits = new(16);
 
     /// <summary>The latest pass of each tenant that has one. A pass that has yet to start serves all wakes.</summary>
     private readonly Dictionary<string, (Task Pass, bool HasStarted)> _passes = [];
@@ -248,7 +248,7 @@ internal sealed partial class OutboxRelay(
 
     private async Task<T> WithContextAsync<T>(Func<DbContext, Task<T>> work)
     {
-        await _turns.WaitAsync(_stopping.Token);
+        await _permits.WaitAsync(_stopping.Token);
         try
         {
             await using AsyncServiceScope scope = services.CreateAsyncScope();
@@ -256,7 +256,7 @@ internal sealed partial class OutboxRelay(
         }
         finally
         {
-            _turns.Release();
+            _permits.Release();
         }
     }
 

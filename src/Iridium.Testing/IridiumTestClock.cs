@@ -26,7 +26,7 @@ public sealed class IridiumTestClock
     private readonly IEnumerable<IEventRelay> _relays;
 
     /// <summary>A probe compares with the previous one, so there must be one at a time.</summary>
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _permit = new(1);
 
     internal IridiumTestClock(FakeTimeProvider time, ClientContext clients, IEnumerable<IEventRelay> relays)
     {
@@ -57,7 +57,7 @@ public sealed class IridiumTestClock
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(time, TimeSpan.Zero);
         (NodeServices node, ProgramStore store) = await _clients.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        using var turn = await SemaphoreTurn.TakeAsync(_turn, cancellationToken).ConfigureAwait(false);
+        using var permit = await SemaphorePermit.TakeAsync(_permit, cancellationToken).ConfigureAwait(false);
         DateTimeOffset end = UtcNow + time;
         while (true)
         {

@@ -105,7 +105,7 @@ internal sealed class ChangeNotices(ClusterMembership membership, Transmitter tr
 
     private async Task TellAsync(string node, INodeRequest request)
     {
-        // No client waits for this, so it takes no turn of the request that has subscribed.
+        // No client waits for this, so it takes no permit of the request that has subscribed.
         RequestMeter.Exempt();
         Task sending = transmitter.SendToNodeAsync(node, ProgramId.DefaultTenant, request, RenewalInterval, default);
         await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -152,8 +152,8 @@ internal interface IStepHost : IActivationClock, IDeletionHost
 {
     /// <summary>Sends a step to the program's worker, and calls <see cref="ActivationMachine.OnAnswer"/>.</summary>
     /// <remarks>Nothing else runs in the worker during a step that <see cref="Step.IsCautious"/>.</remarks>
-    /// <param name="takesTurn">Whether it first waits for a turn of its tenant. It is in flight meanwhile.</param>
-    void Send(Step step, bool takesTurn);
+    /// <param name="needsPermit">Whether it first waits for a permit of its tenant. It is in flight meanwhile.</param>
+    void Send(Step step, bool needsPermit);
 }
 
 /// <summary>What <see cref="StepRecorder"/> needs from its host.</summary>

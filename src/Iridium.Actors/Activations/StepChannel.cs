@@ -57,12 +57,12 @@ internal sealed class StepChannel(
         };
 
     /// <inheritdoc cref="IStepHost.Send"/>
-    public void Send(Step step, bool takesTurn = false)
+    public void Send(Step step, bool needsPermit = false)
     {
         Invariant.Require(_step is null && !IsClosed, "An open activation has at most one step in flight.");
         Invariant.Require(gate.IsOpen || step.Commit == CommitRule.Never, "No step commits during a commit.");
         _step = step;
-        host.Send(step, takesTurn);
+        host.Send(step, needsPermit);
     }
 
     /// <inheritdoc cref="StepCheck.Accept"/>

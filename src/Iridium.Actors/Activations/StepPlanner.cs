@@ -93,7 +93,7 @@ internal sealed class StepPlanner(
         Pace pace = IsLeaving ? Pace.Paused : _pacer.Choose(steps.Program, output.Subscriptions);
         if (!hasNews && pace < (steps.IsLive ? Pace.Running : Pace.ReplayOnly))
             return;
-        bool takesTurn = IsCausedByPrograms(requests);
+        bool needsPermit = IsCausedByPrograms(requests);
         steps.Send(
             steps.Next() with
             {
@@ -110,7 +110,7 @@ internal sealed class StepPlanner(
                     : CommitRule.IfNeeded,
                 IsContinuation = !hasNews,
             },
-            takesTurn
+            needsPermit
         );
     }
 
@@ -142,8 +142,8 @@ internal sealed class StepPlanner(
 
     /// <summary>Returns whether the next step is for a timer, an outcome or another program's message.</summary>
     /// <remarks>
-    /// Any other request has had its turn. Without one, a thousand programs that wake each other would fill the node's
-    /// queues. A step that only computes or commits is paced by the worker or the store.
+    /// Any other request has had its permit. Without one, a thousand programs that wake each other would fill the
+    /// node's queues. A step that only computes or commits is paced by the worker or the store.
     /// </remarks>
     private bool IsCausedByPrograms(ImmutableArray<DeliveredRequest> requests) =>
         requests.IsEmpty

@@ -240,11 +240,11 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
     void ILoaderHost.Load(ProgramRecord? claim) =>
         _parts.Storage.LoadAsync(claim).PipeTo(_self, success: program => new Loaded(program));
 
-    void IStepHost.Send(Step step, bool takesTurn)
+    void IStepHost.Send(Step step, bool needsPermit)
     {
         Calls?.NoteStepSent();
-        if (takesTurn)
-            _parts.Worker.SendInTurn(step);
+        if (needsPermit)
+            _parts.Worker.SendWithPermit(step);
         else
             _parts.Worker.Send(step);
     }

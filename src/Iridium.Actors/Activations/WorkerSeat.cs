@@ -9,7 +9,7 @@ namespace Iridium.Actors.Activations;
 /// The place of one activation in its tenant's worker, which it takes before it is loaded. Whatever the worker or the
 /// pool has to say reaches the activation's actor as a message.
 /// </summary>
-internal sealed class WorkerSeat(Activation activation, WorkerPool pool, RequestTurns turns, IActorRef actor)
+internal sealed class WorkerSeat(Activation activation, WorkerPool pool, RequestPermits permits, IActorRef actor)
     : IWorkerUser,
         IDisposable
 {
@@ -17,9 +17,9 @@ internal sealed class WorkerSeat(Activation activation, WorkerPool pool, Request
     private AnswerHandler? _handler;
     private volatile bool _isDisposed;
 
-    /// <summary>The turn that the latest step has, or waits for; otherwise null.</summary>
-    private RequestTurns.Turn? _turn;
-    private volatile bool _isTurnAnswered;
+    /// <summary>The permit that the latest step has, or waits for; otherwise null.</summary>
+    private RequestPermits.Permit? _permit;
+    private volatile bool _isStepAnswered;
 
     /// <summary>The room of the large answers that the activation still holds. Any thread can change it.</summary>
     private ImmutableStack<IDisposable> _answers = [];
@@ -27,7 +27,7 @@ internal sealed class WorkerSeat(Activation activation, WorkerPool pool, Request
     /// <summary>The answer to a step.</summary>
     public sealed record Answered(WorkerResponse Response);
 
-    /// <summary>A step's turn has come, so that the actor can <see cref="Send"/> it.</summary>
+    /// <summary>A step has got its permit, so that the actor can <see cref="Send"/> it.</summary>
     public sealed record StepAdmitted(Step Step);
 
     public bool IsPinned => !activation.IsNamed;
@@ -60,19 +60,19 @@ internal sealed class WorkerSeat(Activation activation, WorkerPool pool, Request
         _worker.Send(activation.Id.Tenant, step, _handler, isAlone: step.IsCautious && _worker.Key.IsProcess);
     }
 
-    /// <summary>Sends a step in a turn of its tenant.</summary>
+    /// <summary>Sends a step with a permit of its tenant.</summary>
     /// <remarks>
-    /// Like a call's, the turn lasts until the step is committed. If it ended with the answer, hundreds of commits
+    /// Like a call's, the permit lasts until the step is committed. If it ended with the answer, hundreds of commits
     /// would gather in one transaction, for which the other tenants wait on SQLite.
     /// </remarks>
-    public void SendInTurn(Step step)
+    public void SendWithPermit(Step step)
     {
-        EndTurn();
-        _isTurnAnswered = false;
-        RequestTurns.Party party = activation.Tenant.Requests.Steps;
-        turns.NotePresence(party);
-        _turn = new RequestTurns.Turn(party, meter: null);
-        Task starting = turns.StartAsync(_turn);
+        ReleasePermit();
+        _isStepAnswered = false;
+        RequestPermits.Party party = activation.Tenant.Requests.Steps;
+        permits.NotePresence(party);
+        _permit = new RequestPermits.Permit(party, meter: null);
+        Task starting = permits.StartAsync(_permit);
         if (starting.IsCompleted)
             Send(step);
         else
@@ -87,11 +87,11 @@ internal sealed class WorkerSeat(Activation activation, WorkerPool pool, Request
             throw new InvalidOperationException($"The runtime has a bug: {reason}.");
     }
 
-    /// <summary>Frees the room of the answers so far, and their turn, because the store has taken them.</summary>
+    /// <summary>Frees the room of the answers so far, and their permit, because the store has taken them.</summary>
     public void ReleaseAnswers()
     {
-        if (_isTurnAnswered)
-            EndTurn();
+        if (_isStepAnswered)
+            ReleasePermit();
         while (ImmutableInterlocked.TryPop(ref _answers, out IDisposable? room))
             room.Dispose();
     }
@@ -107,7 +107,7 @@ internal sealed class WorkerSeat(Activation activation, WorkerPool pool, Request
         if (_worker is null)
             return;
         _isDisposed = true;
-        EndTurn();
+        ReleasePermit();
         // Either this sees an answer that arrives now, or that answer sees the flag.
         Interlocked.MemoryBarrier();
         ReleaseAnswers();
@@ -115,15 +115,15 @@ internal sealed class WorkerSeat(Activation activation, WorkerPool pool, Request
         pool.Release(_worker, this);
     }
 
-    private void EndTurn()
+    private void ReleasePermit()
     {
-        if (Interlocked.Exchange(ref _turn, null) is { } turn)
-            turns.End(turn);
+        if (Interlocked.Exchange(ref _permit, null) is { } permit)
+            permits.End(permit);
     }
 
     private void OnAnswer(WorkerResponse response, IDisposable? room)
     {
-        _isTurnAnswered = true;
+        _isStepAnswered = true;
         if (room is not null)
             ImmutableInterlocked.Push(ref _answers, room);
         if (_isDisposed)

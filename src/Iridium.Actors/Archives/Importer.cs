@@ -103,13 +103,13 @@ internal sealed class Importer(
     private async ValueTask<bool> TryAddNextAsync(ArchiveReader reader, CancellationToken cancellationToken)
     {
         int length = await reader.PeekLengthAsync(cancellationToken).ConfigureAwait(false);
-        using LargeRecordGate.Turn? turn =
+        using LargeRecordGate.Permit? permit =
             length < LargeRecordGate.MinBytes
                 ? null
                 : await LargeRecords.EnterAsync(cancellationToken).ConfigureAwait(false);
-        ArchiveRecord? record = turn is null
+        ArchiveRecord? record = permit is null
             ? await reader.ReadAsync(cancellationToken).ConfigureAwait(false)
-            : await ReadInTurnAsync(reader, turn, cancellationToken).ConfigureAwait(false);
+            : await ReadWithPermitAsync(reader, permit, cancellationToken).ConfigureAwait(false);
         if (record is null)
             return false;
         CheckSize(record, length);
@@ -123,18 +123,18 @@ internal sealed class Importer(
             if (_batch.IsFull)
                 await StageAsync(cancellationToken).ConfigureAwait(false);
         }
-        if (_batch.IsFull || turn is not null)
+        if (_batch.IsFull || permit is not null)
             await StageAsync(cancellationToken).ConfigureAwait(false);
         return true;
     }
 
-    private static async Task<ArchiveRecord?> ReadInTurnAsync(
+    private static async Task<ArchiveRecord?> ReadWithPermitAsync(
         ArchiveReader reader,
-        LargeRecordGate.Turn turn,
+        LargeRecordGate.Permit permit,
         CancellationToken cancellationToken
     )
     {
-        using var reading = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, turn.Revoked);
+        using var reading = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, permit.Revoked);
         try
         {
             return await reader.ReadAsync(reading.Token).ConfigureAwait(false);

@@ -6,21 +6,21 @@ namespace Iridium.Actors.Archives;
 /// </summary>
 internal sealed class LargeRecordGate
 {
-    /// <summary>The size from which a record needs a turn.</summary>
+    /// <summary>The size from which a record needs a permit.</summary>
     public const int MinBytes = 4 << 20;
 
     /// <summary>How long a slow client can keep the other imports waiting.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);
 
     private readonly SemaphoreSlim _free = new(1);
-    private volatile Turn? _current;
+    private volatile Permit? _current;
 
-    public async Task<Turn> EnterAsync(CancellationToken cancellationToken)
+    public async Task<Permit> EnterAsync(CancellationToken cancellationToken)
     {
         Task entered = _free.WaitAsync(cancellationToken);
         while (!entered.IsCompleted)
         {
-            Turn? holder = _current;
+            Permit? holder = _current;
             await entered
                 .WaitAsync(MaxWait, CancellationToken.None)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -28,14 +28,14 @@ internal sealed class LargeRecordGate
                 holder?.Revoke();
         }
         await entered.ConfigureAwait(false);
-        var turn = new Turn(_free);
-        _current = turn;
-        return turn;
+        var permit = new Permit(_free);
+        _current = permit;
+        return permit;
     }
 
-    public sealed class Turn(SemaphoreSlim free) : IDisposable
+    public sealed class Permit(SemaphoreSlim free) : IDisposable
     {
-        // It has no timer, so it need not be disposed, and can be cancelled after the turn has ended.
+        // It has no timer, so it need not be disposed, and can be cancelled after its release.
         private readonly CancellationTokenSource _revoked = new();
 
         /// <summary>Cancelled when another import has waited too long.</summary>

@@ -52,11 +52,11 @@ internal abstract class RequestMeter
     /// <exception cref="OperationCanceledException">The transaction did not start within the timeout.</exception>
     public virtual Task<T> WriteAsync<T>(Func<Task<T>> write, int lanes, TimeSpan timeout) => write();
 
-    /// <summary>Completes when the request has a turn, which lasts until it ends or waits.</summary>
-    public abstract Task TakeTurnAsync();
+    /// <summary>Completes when the request has a permit, which lasts until it ends or waits.</summary>
+    public abstract Task TakePermitAsync();
 
-    /// <summary>Lets another request have its turn, because this one now waits for a program or its client.</summary>
-    public abstract void EndTurn();
+    /// <summary>Lets another request have its permit, because this one now waits for a program or its client.</summary>
+    public abstract void ReleasePermit();
 
     /// <summary>Measures the rest of the calling async method, and everything that it starts.</summary>
     public void Measure() => Ambient.Value = this;

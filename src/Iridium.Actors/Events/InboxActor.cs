@@ -76,7 +76,7 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
     long IInboxHost.Generation => _parts.Session.Store?.Database.Generation ?? 0;
 
     void IInboxHost.Read(InboxQueue queue, long from, bool isLarge) =>
-        RunInTurn(queue.Target.Tenant, new Aborted(queue), async store =>
+        RunWithPermit(queue.Target.Tenant, new Aborted(queue), async store =>
         {
             long deletion = _parts.Transmitter.LatestDeletion.Value ?? 0;
             InboxPage page = await store.Inbox.ReadAsync(queue, from, isLarge).ConfigureAwait(false);
@@ -100,7 +100,7 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
         });
 
     void IInboxHost.Write(InboxQueue queue, InboxChange change) =>
-        RunInTurn(queue.Target.Tenant, new Aborted(queue), async store =>
+        RunWithPermit(queue.Target.Tenant, new Aborted(queue), async store =>
         {
             Task<bool> write = change switch
             {
@@ -123,7 +123,7 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
     void IInboxHost.End(InboxQueue queue, bool hasProgressed) => _scanner.OnEnded(queue, hasProgressed);
 
     void IInboxScanHost.ReadPage(InboxScan scan, DueRow? after, int limit) =>
-        RunInTurn(scan.Range.Tenant, new Scanned(scan.Range, []), async store =>
+        RunWithPermit(scan.Range.Tenant, new Scanned(scan.Range, []), async store =>
         {
             Task<IReadOnlyList<DueRow>> rows = scan.OffersRoom
                 ? store.Inbox.ListWaitingForRoomAsync(scan.Range.Tenant, limit)
@@ -165,8 +165,8 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
         }
     }
 
-    /// <summary>Like <see cref="Run"/>, in a turn of the tenant that the operation is for.</summary>
-    private void RunInTurn(string tenant, object ifFailed, Func<ProgramStore, Task<object>> operation) =>
+    /// <summary>Like <see cref="Run"/>, with a permit of the tenant that the operation is for.</summary>
+    private void RunWithPermit(string tenant, object ifFailed, Func<ProgramStore, Task<object>> operation) =>
         Run(ifFailed, store =>
             _parts.Requests.RunInBackgroundAsync(_parts.Tenants[tenant].Requests, () => operation(store))
         );

@@ -18,11 +18,11 @@ internal sealed class NameLookups(Func<string, IPAddress[]> resolve)
     public const int MaxShared = 128;
 
     private readonly SemaphoreSlim _shared = new(MaxShared);
-    private readonly KeyedTurns _reserved = new(1);
-    private readonly KeyedTurns _ofTenant = new(MaxPerTenant);
+    private readonly KeyedSemaphore _reserved = new(1);
+    private readonly KeyedSemaphore _ofTenant = new(MaxPerTenant);
 
     /// <summary>Many requests to one slow name must leave room for the tenant's other names.</summary>
-    private readonly KeyedTurns _ofName = new(MaxPerTenant / 2);
+    private readonly KeyedSemaphore _ofName = new(MaxPerTenant / 2);
 
     /// <param name="tenant">Empty for a name in the node's own settings.</param>
     /// <returns>No address if the host is not found.</returns>
@@ -40,7 +40,7 @@ internal sealed class NameLookups(Func<string, IPAddress[]> resolve)
         using var ofName = await _ofName.TakeAsync($"{tenant}/{host}", cancellationToken).ConfigureAwait(false);
         using var ofTenant = await _ofTenant.TakeAsync(tenant, cancellationToken).ConfigureAwait(false);
         // Nobody waits for a shared thread, or a few tenants with silent servers would hold up all others.
-        using IDisposable thread = SemaphoreTurn.TryTake(_shared)
+        using IDisposable thread = SemaphorePermit.TryTake(_shared)
             ?? (IDisposable)await _reserved.TakeAsync(tenant, cancellationToken).ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
         try

@@ -62,7 +62,7 @@ internal sealed class OAuthTokens(TimeProvider time)
     )
     {
         Entry entry = EntryOf(secret);
-        using var turn = await SemaphoreTurn.TakeAsync(entry.Turn, cancellationToken).ConfigureAwait(false);
+        using var permit = await SemaphorePermit.TakeAsync(entry.Permit, cancellationToken).ConfigureAwait(false);
         bool isCurrent = entry.Ciphertext.AsSpan().SequenceEqual(secret.Ciphertext);
         bool isRefused = entry.Token == rejected && entry.Issued.Count(IsValid) < MaxValidTokens;
         if (isCurrent && !isRefused && time.GetElapsedTime(entry.AskedAt) < entry.Use)
@@ -203,7 +203,7 @@ internal sealed class OAuthTokens(TimeProvider time)
 
     private sealed class Entry
     {
-        public SemaphoreSlim Turn { get; } = new(1);
+        public SemaphoreSlim Permit { get; } = new(1);
 
         /// <summary>Identifies the secret that the token is for. One that is set again has another.</summary>
         public byte[] Ciphertext { get; set; } = [];

@@ -94,7 +94,7 @@ internal sealed class GuardianActor : ReceiveActor
         VmActor.PartsFactory createParts = (activation, actor) =>
             new VmActor.Parts(
                 new ProgramStorage(activation, node.Session, node.Catalog, turns, node.Clock, node.Id, node.Logger),
-                new WorkerSeat(activation, node.Workers, _clients.Requests.Turns, actor),
+                new WorkerSeat(activation, node.Workers, _clients.Requests.Permits, actor),
                 new ProgramEffects(activation, settings, node.Tenants, outlets, () => HostCallsOf(activation, actor)),
                 new ProgramMemory(activation, node.Memory, node.Catalog, actor),
                 new ClockAlarm(node.Clock, actor, ActivationTimer.Alarm),

@@ -28,9 +28,9 @@ internal sealed class DueQueue
     /// <summary>Bounds the concurrent queries on the store when many tenants have a backlog.</summary>
     private const int MaxReads = 4;
 
-    private readonly Dictionary<string, Line> _lines = [];
-    private readonly Queue<Line> _wakeTurns = [];
-    private readonly Queue<Line> _readTurns = [];
+    private readonly Dictionary<string, TenantQueue> _queues = [];
+    private readonly Queue<TenantQueue> _wakeTurns = [];
+    private readonly Queue<TenantQueue> _readTurns = [];
 
     /// <summary>The programs that are queued, being woken or deferred.</summary>
     private readonly HashSet<long> _known = [];
@@ -51,43 +51,43 @@ internal sealed class DueQueue
             _known.Remove(_deferred.Dequeue().Instance);
         foreach (DueProgram program in programs.Where(program => !_known.Contains(program.Instance)))
         {
-            Line line = LineOf(program.Id.Tenant);
-            if (line.Due.Count >= 2 * Page)
+            TenantQueue queue = QueueOf(program.Id.Tenant);
+            if (queue.Due.Count >= 2 * Page)
                 continue;
             _known.Add(program.Instance);
-            line.Due.Enqueue(program);
-            Advance(line);
+            queue.Due.Enqueue(program);
+            Advance(queue);
         }
     }
 
     /// <summary>Starts a pass over each tenant's due programs, unless one is under way.</summary>
     public void StartPasses(IEnumerable<string> tenants)
     {
-        foreach (Line line in tenants.Select(LineOf))
+        foreach (TenantQueue queue in tenants.Select(QueueOf))
         {
-            line.IsInPass = true;
-            Advance(line);
+            queue.IsInPass = true;
+            Advance(queue);
         }
     }
 
     public Read? TakeRead()
     {
-        if (_reads >= MaxReads || !_readTurns.TryDequeue(out Line? line))
+        if (_reads >= MaxReads || !_readTurns.TryDequeue(out TenantQueue? queue))
             return null;
         _reads++;
-        return new Read(line.Tenant, line.Cursor);
+        return new Read(queue.Tenant, queue.Cursor);
     }
 
     /// <param name="page">Empty if the read has failed.</param>
     public void AddPage(Read read, IReadOnlyList<DueProgram> page, long now)
     {
         Add(page, now);
-        Line line = _lines[read.Tenant];
+        TenantQueue queue = _queues[read.Tenant];
         _reads--;
-        line.HasReadTurn = false;
-        line.IsInPass = page.Count == Page;
-        line.Cursor = line.IsInPass ? page[^1] : null;
-        Advance(line);
+        queue.HasReadTurn = false;
+        queue.IsInPass = page.Count == Page;
+        queue.Cursor = queue.IsInPass ? page[^1] : null;
+        Advance(queue);
     }
 
     /// <summary>Returns a program to wake now. The caller must report the outcome to <see cref="Woken"/>.</summary>
@@ -95,18 +95,18 @@ internal sealed class DueQueue
     {
         for (int waiting = _wakeTurns.Count; waiting > 0; waiting--)
         {
-            Line line = _wakeTurns.Dequeue();
-            int limit = line.Waking < ReservedPerTenant ? 4 * MaxWaking : MaxWaking;
+            TenantQueue queue = _wakeTurns.Dequeue();
+            int limit = queue.Waking < ReservedPerTenant ? 4 * MaxWaking : MaxWaking;
             if (_waking >= limit)
             {
-                _wakeTurns.Enqueue(line);
+                _wakeTurns.Enqueue(queue);
                 continue;
             }
             _waking++;
-            line.Waking++;
-            line.HasWakeTurn = false;
-            DueProgram program = line.Due.Dequeue();
-            Advance(line);
+            queue.Waking++;
+            queue.HasWakeTurn = false;
+            DueProgram program = queue.Due.Dequeue();
+            Advance(queue);
             return program;
         }
         return null;
@@ -118,39 +118,39 @@ internal sealed class DueQueue
             _known.Remove(program.Instance);
         else
             _deferred.Enqueue((program.Instance, now + DeferMilliseconds));
-        Line line = _lines[program.Id.Tenant];
+        TenantQueue queue = _queues[program.Id.Tenant];
         _waking--;
-        line.Waking--;
-        Advance(line);
+        queue.Waking--;
+        Advance(queue);
     }
 
-    private Line LineOf(string tenant)
+    private TenantQueue QueueOf(string tenant)
     {
-        if (_lines.TryGetValue(tenant, out Line? line))
-            return line;
-        line = new Line(tenant);
-        _lines.Add(tenant, line);
-        return line;
+        if (_queues.TryGetValue(tenant, out TenantQueue? queue))
+            return queue;
+        queue = new TenantQueue(tenant);
+        _queues.Add(tenant, queue);
+        return queue;
     }
 
-    /// <summary>Queues a line for the turns that it needs, or removes it if it has nothing left to do.</summary>
-    private void Advance(Line line)
+    /// <summary>Schedules a tenant's next read or activation, or removes its queue if it has no work.</summary>
+    private void Advance(TenantQueue queue)
     {
-        if (line.Due.Count > 0 && !line.HasWakeTurn)
+        if (queue.Due.Count > 0 && !queue.HasWakeTurn)
         {
-            line.HasWakeTurn = true;
-            _wakeTurns.Enqueue(line);
+            queue.HasWakeTurn = true;
+            _wakeTurns.Enqueue(queue);
         }
-        if (line.IsInPass && line.Due.Count < MaxWaking && !line.HasReadTurn)
+        if (queue.IsInPass && queue.Due.Count < MaxWaking && !queue.HasReadTurn)
         {
-            line.HasReadTurn = true;
-            _readTurns.Enqueue(line);
+            queue.HasReadTurn = true;
+            _readTurns.Enqueue(queue);
         }
-        if (line is { Due.Count: 0, Waking: 0, IsInPass: false })
-            _lines.Remove(line.Tenant);
+        if (queue is { Due.Count: 0, Waking: 0, IsInPass: false })
+            _queues.Remove(queue.Tenant);
     }
 
-    private sealed class Line(string tenant)
+    private sealed class TenantQueue(string tenant)
     {
         public string Tenant => tenant;
 

@@ -285,7 +285,7 @@ internal sealed class ProgramPlacer(
         string[] hashes = latest?.Version > template.Version ? [template.Image, latest.Image.Hex] : [template.Image];
         if (AreLoaded())
             return true;
-        using var turn = await SemaphoreTurn.TakeAsync(tenant.ImageRead, default).ConfigureAwait(false);
+        using var permit = await SemaphorePermit.TakeAsync(tenant.ImageRead, default).ConfigureAwait(false);
         if (!AreLoaded() && memory.HasWaitingImage(tenant.Memory))
             return false;
         foreach (string hash in hashes)

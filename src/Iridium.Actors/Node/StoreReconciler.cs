@@ -89,7 +89,7 @@ internal sealed class StoreReconciler(
         // An announcement is repeated while it has no reply. Its copies wait here, and then find little left to do.
         async Task OfferInTurnAsync(Tenant tenant, IEnumerable<ActiveProgram> instances)
         {
-            using var turn = await SemaphoreTurn.TakeAsync(tenant.OfferTurn, default).ConfigureAwait(false);
+            using var permit = await SemaphorePermit.TakeAsync(tenant.OfferPermit, default).ConfigureAwait(false);
             // Each copy must choose the same eager programs. It repeats the offers that are still in mailboxes, so a
             // count of its own offers would upgrade more programs with each copy.
             var byAge = instances.OrderBy(program => program.Activation.Number).Index();

@@ -98,7 +98,7 @@ internal sealed class BatchActions(
             bool matches = matching.Contains(program.Instance);
             if (batch.Action != JobAction.Retry)
                 return await DecideAsync(program, row, matches).ConfigureAwait(false);
-            using var turn = await SemaphoreTurn.TakeAsync(retries, default).ConfigureAwait(false);
+            using var permit = await SemaphorePermit.TakeAsync(retries, default).ConfigureAwait(false);
             try
             {
                 return node.Clock.Now > lastRetry
@@ -349,7 +349,7 @@ internal sealed class BatchActions(
     private async Task<CallResult?> FindResultAsync(ProgramRecord row, string key)
     {
         // A result can be large, so a tenant's reads take turns.
-        using var turn = await SemaphoreTurn.TakeAsync(tenant.ResultRead, default).ConfigureAwait(false);
+        using var permit = await SemaphorePermit.TakeAsync(tenant.ResultRead, default).ConfigureAwait(false);
         try
         {
             StoredResult? stored = await store

@@ -148,7 +148,7 @@ internal sealed class CallAdmission(string name, ClientContext context)
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
         try
         {
-            using var turn = await SemaphoreTurn.TakeAsync(backlog.Order, deadline.Token).ConfigureAwait(false);
+            using var permit = await SemaphorePermit.TakeAsync(backlog.Order, deadline.Token).ConfigureAwait(false);
             // The deadline ends only the waits for the store and for permits, and not that for the node's start.
             NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
 
@@ -203,7 +203,7 @@ internal sealed class CallAdmission(string name, ClientContext context)
             request.Permit!.Dispose();
             throw;
         }
-        context.Requests.Turns.NotePresence(tenant.Requests.Party);
+        context.Requests.Permits.NotePresence(tenant.Requests.Party);
         request.Window = tenant.Requests.Results;
         node.Transmitter.Submit(request);
     }

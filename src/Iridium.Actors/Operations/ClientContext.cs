@@ -322,7 +322,9 @@ internal sealed class ClientContext(
     )
     {
         using ByteWindow.Claim held = tenant.Requests.Results.Hold(ResultSize.Of(result));
-        using var turn = await SemaphoreTurn.TakeAsync(tenant.ResultTurn, cancellationToken).ConfigureAwait(false);
+        using var permit = await SemaphorePermit
+            .TakeAsync(tenant.ResultPermit, cancellationToken)
+            .ConfigureAwait(false);
         if (result is not Failed failure)
             return Deserialize<T>(result);
         Exception error = failure.ToException();

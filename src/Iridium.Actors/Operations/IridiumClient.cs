@@ -685,7 +685,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     )
     {
         SemaphoreSlim reads = node.Tenants[tenant].ResultRead;
-        using var turn = await SemaphoreTurn.TakeAsync(reads, cancellationToken).ConfigureAwait(false);
+        using var permit = await SemaphorePermit.TakeAsync(reads, cancellationToken).ConfigureAwait(false);
         try
         {
             return node.Session.ReachableStore is null

@@ -28,7 +28,7 @@ internal sealed class JobSteps(ClientContext context, NodeServices node)
             if (job?.Description.Status != JobStatus.Running)
                 return null;
             AuditScope.Current = new AuditScope($"job {job.Description.Id}");
-            // A rollout takes a turn of each tenant in place of one for the whole step.
+            // A rollout takes a permit of each tenant in place of one for the whole step.
             if (job.Description.Action == JobAction.RollOut)
                 return await new RolloutStep(job, step, context, node, store).RunAsync().ConfigureAwait(false);
             // A tenant must not be able to delay its own deletion.

@@ -249,7 +249,7 @@ internal sealed class Webhooks(ClientContext context)
     {
         RequestMeter.Exempt();
         await Task.Delay(delay).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        using var turn = await SemaphoreTurn.TakeAsync(_saving, default).ConfigureAwait(false);
+        using var permit = await SemaphorePermit.TakeAsync(_saving, default).ConfigureAwait(false);
         try
         {
             KeyValuePair<string, WebhookActivity>[] taken;

@@ -61,7 +61,7 @@ internal sealed class RateLimitCatalog(StoredRateLimit[] declared, StoreSession 
     {
         if (!IsStale && !isChanged)
             return Current;
-        using var turn = await SemaphoreTurn.TakeAsync(_loading, default).ConfigureAwait(false);
+        using var permit = await SemaphorePermit.TakeAsync(_loading, default).ConfigureAwait(false);
         try
         {
             long revision = session.Revisions.Latest;

@@ -184,7 +184,7 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
     /// Completes when the client's request that has waited for this one may continue. A program can answer thousands at
     /// once, and they must not all run ahead of other tenants.
     /// </summary>
-    public Task ResumeAsync() => Meter?.TakeTurnAsync() ?? Task.CompletedTask;
+    public Task ResumeAsync() => Meter?.TakePermitAsync() ?? Task.CompletedTask;
 
     public void Merge(PendingRequest retry)
     {

@@ -272,7 +272,7 @@ internal sealed class TransmitterMachine(ITransmitterHost host, long firstCorrel
         request.WakesCaller |= wakesCaller;
         if (isNews)
         {
-            request.Meter?.EndTurn();
+            request.Meter?.ReleasePermit();
             request.WhenAccepted?.Invoke(request);
         }
         request.RetryAt = Now + ReminderMilliseconds;

@@ -27,21 +27,21 @@ internal sealed class RequestAccount(string tenant)
 
     public string Tenant => tenant;
 
-    public RequestTurns.Party Party { get; } = new();
+    public RequestPermits.Party Party { get; } = new();
 
     /// <summary>
     /// Its deliveries, timers, jobs and live queries. They wait apart from its requests, so that a backlog of events
     /// delays neither the acknowledgment of the next one nor the request that pauses them.
     /// </summary>
-    public RequestTurns.Party Background =>
-        LazyInitializer.EnsureInitialized(ref field, () => new RequestTurns.Party { Principal = Party });
+    public RequestPermits.Party Background =>
+        LazyInitializer.EnsureInitialized(ref field, () => new RequestPermits.Party { Principal = Party });
 
     /// <summary>
     /// The steps that its programs cause themselves. They wait apart from its deliveries, so that a handler that has
     /// started does not wait behind the whole backlog after each host call.
     /// </summary>
-    public RequestTurns.Party Steps =>
-        LazyInitializer.EnsureInitialized(ref field, () => new RequestTurns.Party { Principal = Party });
+    public RequestPermits.Party Steps =>
+        LazyInitializer.EnsureInitialized(ref field, () => new RequestPermits.Party { Principal = Party });
 
     /// <summary>
     /// Its large results, while they are fetched from a worker, another node or the store, while they are converted,

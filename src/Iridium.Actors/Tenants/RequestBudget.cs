@@ -26,14 +26,14 @@ internal sealed class RequestBudget(NodeEnvironment environment)
     /// <summary>The account of all who have no identity, or whose tenant is not known yet.</summary>
     public RequestAccount Anonymous { get; } = new("");
 
-    public RequestTurns Turns { get; } = new(environment.Time, environment.Cores);
+    public RequestPermits Permits { get; } = new(environment.Time, environment.Cores);
 
     public TimeProvider Time => environment.Time;
 
     /// <inheritdoc cref="NodeEnvironment.MeasuresCpu"/>
     public bool MeasuresCpu => environment.MeasuresCpu;
 
-    /// <summary>Runs work outside any request in a turn of its tenant, and charges it like a request.</summary>
+    /// <summary>Runs work outside any request with a permit of its tenant, and charges it like a request.</summary>
     /// <remarks>It waits as long as it takes, so the caller must bound how much of a tenant's work it starts.</remarks>
     /// <param name="unmetered">The CPU time that the work causes in actors, where no meter follows it.</param>
     public async Task<T> RunInBackgroundAsync<T>(
@@ -44,8 +44,8 @@ internal sealed class RequestBudget(NodeEnvironment environment)
     )
     {
         using var ticket = new RequestTicket(this, account, maxBytes: 0) { IsBackground = true };
-        Turns.NotePresence(account.Background);
-        await ticket.TakeTurnAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        Permits.NotePresence(account.Background);
+        await ticket.TakePermitAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
         account.Background.Spend(unmetered);
         ticket.Measure();
         return await work().ConfigureAwait(false);
@@ -55,7 +55,7 @@ internal sealed class RequestBudget(NodeEnvironment environment)
     public bool TryEnter(RequestAccount account, int maxOwn, int maxTotal)
     {
         if (account != Operators && account != Anonymous)
-            Turns.NotePresence(account.Party);
+            Permits.NotePresence(account.Party);
         lock (_lock)
         {
             if (account.InFlight >= maxOwn || _inFlight >= RoomFor(account.InFlight, maxTotal))

@@ -28,13 +28,13 @@ internal sealed class RequestTicket(RequestBudget budget, RequestAccount account
     /// <summary>The memory that it has reserved.</summary>
     public long Bytes { get; private set; }
 
-    private RequestTurns.Party Party => IsBackground ? account.Background : account.Party;
+    private RequestPermits.Party Party => IsBackground ? account.Background : account.Party;
 
-    private RequestTurns.Turn Turn => field ??= new(Party, this);
+    private RequestPermits.Permit Permit => field ??= new(Party, this);
 
-    public override Task TakeTurnAsync() => HasEnded ? Task.CompletedTask : budget.Turns.StartAsync(Turn);
+    public override Task TakePermitAsync() => HasEnded ? Task.CompletedTask : budget.Permits.StartAsync(Permit);
 
-    public override void EndTurn() => budget.Turns.End(Turn);
+    public override void ReleasePermit() => budget.Permits.End(Permit);
 
     /// <returns>False if there is no room, in which case nothing has changed. Shrinking always succeeds.</returns>
     public bool TryResize(long bytes)
@@ -66,7 +66,7 @@ internal sealed class RequestTicket(RequestBudget budget, RequestAccount account
     {
         SemaphoreSlim reads = account.Reads(permits: Math.Max(1, readers / 2));
         using var late = new CancellationTokenSource(timeout, budget.Time);
-        using var turn = await SemaphoreTurn.TakeAsync(reads, late.Token).ConfigureAwait(false);
+        using var permit = await SemaphorePermit.TakeAsync(reads, late.Token).ConfigureAwait(false);
         long began = budget.Time.GetTimestamp();
         Task<T> reading = read();
         await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -77,21 +77,21 @@ internal sealed class RequestTicket(RequestBudget budget, RequestAccount account
     }
 
     /// <remarks>
-    /// A turn ends when its request waits, so turns alone would let a flood of changes queue hundreds of transactions
-    /// before another tenant's commit: at SQLite's one writer, or for PostgreSQL's connections.
+    /// A permit is released when its request waits, so permits alone would let a flood of changes queue hundreds of
+    /// transactions before another tenant's commit: at SQLite's one writer, or for PostgreSQL's connections.
     /// </remarks>
     public override async Task<T> WriteAsync<T>(Func<Task<T>> write, int lanes, TimeSpan timeout)
     {
         SemaphoreSlim writes = account.Writes(permits: Math.Max(1, lanes / 2));
         using var late = new CancellationTokenSource(timeout, budget.Time);
-        using var turn = await SemaphoreTurn.TakeAsync(writes, late.Token).ConfigureAwait(false);
+        using var permit = await SemaphorePermit.TakeAsync(writes, late.Token).ConfigureAwait(false);
         return await write().ConfigureAwait(false);
     }
 
     public void Dispose()
     {
         End();
-        EndTurn();
+        ReleasePermit();
         TryResize(0);
         if (IsFollower)
             budget.Unfollow(account);

@@ -137,7 +137,7 @@ internal sealed class Tenant
     public SemaphoreSlim ToolRequests { get; } = new(2);
 
     /// <summary>Is held while its active programs are offered a version.</summary>
-    public SemaphoreSlim OfferTurn { get; } = new(1);
+    public SemaphoreSlim OfferPermit { get; } = new(1);
 
     /// <summary>Held while one of its images is read from the store, because an image can be very large.</summary>
     public SemaphoreSlim ImageRead { get; } = new(1);
@@ -146,7 +146,7 @@ internal sealed class Tenant
     public SemaphoreSlim ResultRead { get; } = new(1);
 
     /// <summary>Held while one of its large results is converted.</summary>
-    public SemaphoreSlim ResultTurn { get; } = new(1);
+    public SemaphoreSlim ResultPermit { get; } = new(1);
 
     public ActivityWindow Activity { get; } = new();
 
@@ -246,7 +246,7 @@ internal sealed class Tenant
     {
         if (FuelRate is not { } rate)
             return;
-        using var turn = await SemaphoreTurn.TakeAsync(_paying, CancellationToken.None).ConfigureAwait(false);
+        using var permit = await SemaphorePermit.TakeAsync(_paying, CancellationToken.None).ConfigureAwait(false);
         for (TimeSpan owed = rate.Delay; owed > TimeSpan.Zero && FuelRate == rate; owed -= MaxFuelPause)
             await Task.Delay(owed < MaxFuelPause ? owed : MaxFuelPause, Environment.Time).ConfigureAwait(false);
         Pay(work);

@@ -67,7 +67,7 @@ internal sealed class TenantRegistry(
     public async Task<bool> ReloadAsync(Tenant tenant, bool onlyIfStale = false)
     {
         RequestMeter.Exempt();
-        using var turn = await SemaphoreTurn.TakeAsync(tenant.Loading, default).ConfigureAwait(false);
+        using var permit = await SemaphorePermit.TakeAsync(tenant.Loading, default).ConfigureAwait(false);
         try
         {
             if (session.ReachableStore is not { } reachable)
@@ -118,7 +118,7 @@ internal sealed class TenantRegistry(
     /// <remarks>A tenant that it has never read is no exception, because a placement catches up first.</remarks>
     public async Task ApplyRevisionsAsync()
     {
-        using var turn = await SemaphoreTurn.TakeAsync(_applying, default).ConfigureAwait(false);
+        using var permit = await SemaphorePermit.TakeAsync(_applying, default).ConfigureAwait(false);
         long latest = session.Revisions.Latest;
         if (session.ReachableStore is not { } store || store.Leases.AppliedRevision == latest)
             return;

@@ -15,7 +15,9 @@ internal sealed class TenantTools(WorkerPool pool, Tenant tenant)
     public async Task<T> AskAsync<T>(Func<Task<WorkerRequest>> prepare, CancellationToken cancellationToken)
         where T : WorkerResponse
     {
-        using var turn = await SemaphoreTurn.TakeAsync(tenant.ToolRequests, cancellationToken).ConfigureAwait(false);
+        using var permit = await SemaphorePermit
+            .TakeAsync(tenant.ToolRequests, cancellationToken)
+            .ConfigureAwait(false);
         WorkerRequest request = await prepare().ConfigureAwait(false);
         return await pool.AskAsync<T>(tenant.ToolsWorker, tenant.Name, request, cancellationToken)
             .ConfigureAwait(false);

@@ -17,7 +17,7 @@ internal sealed class AccessGate
     private readonly TokenCache? _tokens;
     private readonly Dictionary<IridiumRoles, AuthorizationPolicy> _policies = [];
 
-    /// <param name="throttle">Has a rejection wait for a turn of its tenant, or of those without an identity.</param>
+    /// <param name="throttle">Has a rejection wait for a permit of its tenant, or of those without an identity.</param>
     public AccessGate(IServiceProvider services, Func<HttpContext, string?, Task> throttle)
     {
         _throttle = throttle;

@@ -99,7 +99,7 @@ internal sealed class TokenCache(IServiceProvider services, TimeProvider? time =
     /// </summary>
     private async Task<AccessToken?> LookUpAsync(string key, TokenReader read, CancellationToken cancellationToken)
     {
-        using var turn = await SemaphoreTurn.TakeAsync(_lookups, cancellationToken);
+        using var permit = await SemaphorePermit.TakeAsync(_lookups, cancellationToken);
         return await read(key, cancellationToken);
     }
 

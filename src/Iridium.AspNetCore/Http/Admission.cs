@@ -9,7 +9,7 @@ namespace Iridium.AspNetCore.Http;
 
 /// <summary>
 /// The one step that every request of the API, the dashboard and MCP passes before its body is read. It waits for the
-/// tenant's turn, and charges the tenant for the node's time and memory until the response has been sent.
+/// tenant's permit, and charges the tenant for the node's time and memory until the response has been sent.
 /// </summary>
 /// <remarks>
 /// It knows whom to charge, and nothing of how the sender was identified. The accounts belong to the node, so all
@@ -50,10 +50,10 @@ internal sealed class Admission(IServiceProvider services)
                 throw TooMany(account);
             using var ticket = new RequestTicket(budget, account, Options.MaxBufferedBytes);
             CancellationToken aborted = context.RequestAborted;
-            // The turn comes last. All that wait for a place would otherwise run on turns that they took long ago.
+            // The permit comes last. All that wait for a place would otherwise run on permits that they took long ago.
             using RateLimitLease? place = isCostly ? await TakePlaceAsync(account, aborted) : null;
-            if (ticket.TakeTurnAsync() is { IsCompleted: false } turn)
-                await WaitAsync("NodeTime", turn.WaitAsync, aborted);
+            if (ticket.TakePermitAsync() is { IsCompleted: false } permit)
+                await WaitAsync("NodeTime", permit.WaitAsync, aborted);
             using var abort = new ThrottledAbort(context, () => ThrottleAsync(account.Party, CancellationToken.None));
             ticket.Measure();
             context.Response.Body = new ChargedResponse(context, response, ticket, _time) { Audit = audit };
@@ -77,7 +77,7 @@ internal sealed class Admission(IServiceProvider services)
 
     /// <summary>Finds the tenant of a request that has no token.</summary>
     /// <remarks>
-    /// It takes no place, and only a rejection waits for a turn. Otherwise a flood of forged URLs would hold up the
+    /// It takes no place, and only a rejection waits for a permit. Otherwise a flood of forged URLs would hold up the
     /// genuine ones.
     /// </remarks>
     /// <exception cref="ApiProblem">The request is rejected.</exception>
@@ -108,7 +108,7 @@ internal sealed class Admission(IServiceProvider services)
     }
 
     /// <summary>
-    /// Has a request that is not admitted wait for a turn, such as one that is rejected. The turn lasts until it
+    /// Has a request that is not admitted wait for a permit, such as one that is rejected. The permit lasts until it
     /// expires, or a client that retries at once would keep the node busy for free.
     /// </summary>
     /// <param name="tenant">Null if the sender has no identity.</param>
@@ -118,15 +118,15 @@ internal sealed class Admission(IServiceProvider services)
             context.RequestAborted
         );
 
-    private async Task ThrottleAsync(RequestTurns.Party party, CancellationToken aborted)
+    private async Task ThrottleAsync(RequestPermits.Party party, CancellationToken aborted)
     {
-        RequestTurns turns = Node.Requests.Turns;
-        var turn = new RequestTurns.Turn(party, meter: null);
-        turns.NotePresence(party);
-        Task started = turns.StartAsync(turn);
+        RequestPermits permits = Node.Requests.Permits;
+        var permit = new RequestPermits.Permit(party, meter: null);
+        permits.NotePresence(party);
+        Task started = permits.StartAsync(permit);
         await started.WaitAsync(aborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!started.IsCompleted)
-            turns.End(turn);
+            permits.End(permit);
     }
 
     private ApiProblem TooMany(RequestAccount account) =>

@@ -78,7 +78,7 @@ internal sealed class ChargedResponse(HttpContext context, Stream inner, Request
                     cancellationToken
                 );
                 if (!write.IsCompleted)
-                    ticket.EndTurn();
+                    ticket.ReleasePermit();
                 bool isCovered = write.IsCompleted || ticket.Bytes >= WaitingBytes || ticket.TryResize(WaitingBytes);
                 if (!isCovered)
                 {
@@ -121,7 +121,7 @@ internal sealed class ChargedResponse(HttpContext context, Stream inner, Request
         long held = ticket.Bytes;
         Task write = WriteSlicesAsync();
         if (!write.IsCompleted)
-            ticket.EndTurn();
+            ticket.ReleasePermit();
         bool isCovered = write.IsCompleted || ticket.TryResize(held + WaitingBytes + 3L * buffer.Length);
         await (isCovered ? write : WaitBrieflyAsync(write));
         ticket.TryResize(held);

@@ -84,7 +84,7 @@ internal static class EventStream
             for (; await WaitAsync(request, next); next = items.MoveNextAsync().AsTask())
             {
                 // One line of output can wake a thousand streams.
-                await request.Ticket.TakeTurnAsync().WaitAsync(request.Cancellation);
+                await request.Ticket.TakePermitAsync().WaitAsync(request.Cancellation);
                 await SendAsync(request, format(items.Current));
             }
             await SendAsync(request, Encoding.UTF8.GetBytes($"{closing}event: end\ndata: {{}}\n\n"));
@@ -120,7 +120,7 @@ internal static class EventStream
 
     private static async Task<bool> WaitAsync(ApiRequest request, Task<bool> next)
     {
-        request.Ticket.EndTurn();
+        request.Ticket.ReleasePermit();
         while (true)
         {
             request.RemoveDeadline();

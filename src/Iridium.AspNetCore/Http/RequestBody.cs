@@ -42,7 +42,7 @@ internal static class RequestBody
             {
                 ValueTask<ReadResult> reading = http.BodyReader.ReadAsync();
                 if (!reading.IsCompleted)
-                    ticket.EndTurn();
+                    ticket.ReleasePermit();
                 ReadResult read = await reading;
                 isComplete = read.IsCompleted;
                 try
@@ -71,7 +71,7 @@ internal static class RequestBody
             throw ApiProblem.BadRequest($"The body could not be read: {broken.Message}");
         }
         // Many bodies can become complete at once, long after their requests were admitted.
-        await ticket.TakeTurnAsync().WaitAsync(cancellationToken);
+        await ticket.TakePermitAsync().WaitAsync(cancellationToken);
         return body.WrittenMemory;
     }
 

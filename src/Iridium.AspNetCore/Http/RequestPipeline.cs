@@ -144,7 +144,7 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
                 context.Features.Get<RequestAudit>()?.Reject(problem);
             if (ticket is not null && problem.Limit is { } limit)
             {
-                ticket.EndTurn();
+                ticket.ReleasePermit();
                 await _admission.RejectAsync(context, ticket.Account, limit);
             }
             await (route.WriteProblem?.Invoke(context, problem) ?? problem.WriteAsync(context.Response));

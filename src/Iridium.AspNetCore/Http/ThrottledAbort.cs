@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Iridium.AspNetCore.Http;
 
-/// <summary>Cancels an admitted request only when its tenant has a turn, after its client has left.</summary>
+/// <summary>Cancels an admitted request only when its tenant has a permit, after its client has left.</summary>
 /// <remarks>
 /// Cancelling costs more than a small call. A client that closes 2,000 connections at once would otherwise put seconds
 /// of work ahead of every other tenant's request.
@@ -17,7 +17,7 @@ internal sealed class ThrottledAbort : IHttpRequestLifetimeFeature, IDisposable
     private readonly CancellationToken _closed;
 
     /// <summary>Replaces the server's feature until it is disposed.</summary>
-    /// <param name="throttle">Waits for a turn.</param>
+    /// <param name="throttle">Waits for a permit.</param>
     public ThrottledAbort(HttpContext context, Func<Task> throttle)
     {
         _context = context;
@@ -37,7 +37,7 @@ internal sealed class ThrottledAbort : IHttpRequestLifetimeFeature, IDisposable
 
     public void Abort() => _server?.Abort();
 
-    /// <remarks>The source has no timer to release, and a turn that starts later may still cancel it.</remarks>
+    /// <remarks>The source has no timer to release, and a later permit may still cancel it.</remarks>
     public void Dispose()
     {
         _registration.Dispose();

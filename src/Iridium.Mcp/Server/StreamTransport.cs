@@ -40,7 +40,7 @@ internal sealed class StreamTransport : ITransport
         if (message is JsonRpcRequest question)
             ExpectAnswer(question.Id);
         byte[] line = [.. JsonSerializer.SerializeToUtf8Bytes(message, McpJsonUtilities.DefaultOptions), (byte)'\n'];
-        using var turn = await SemaphoreTurn.TakeAsync(_writing, cancellationToken).ConfigureAwait(false);
+        using var permit = await SemaphorePermit.TakeAsync(_writing, cancellationToken).ConfigureAwait(false);
         try
         {
             await _output.WriteAsync(line, cancellationToken).ConfigureAwait(false);

@@ -26,7 +26,7 @@ public sealed class BackgroundWorkTests
     }
 
     [Theory, InlineData(""), InlineData(", per='subject'")]
-    public async Task An_event_that_is_erased_while_it_waits_for_its_turn_gets_no_instance(string form)
+    public async Task An_event_that_is_erased_while_it_waits_for_its_permit_gets_no_instance(string form)
     {
         ConcurrentQueue<string> seen = [];
         using var store = new TestStore();
@@ -40,12 +40,12 @@ public sealed class BackgroundWorkTests
         await HandleAsync("first", subject: "bob");
         ClientContext context = node.Client.Context;
 
-        using (var busy = new BusyParty(context.Requests.Turns, context.RequestsOf("default").Background))
+        using (var busy = new BusyParty(context.Requests.Permits, context.RequestsOf("default").Background))
         {
             await node.Client.PublishAsync(new IridiumEvent("paid", null) { Id = "erased", Subject = "ada" });
             await TestNode.Until(() => busy.Waiting > 0);
             Task<long> erasing = node.Client.EraseSubjectAsync("ada");
-            // The erasure then waits for its notices, which wait for a turn too.
+            // The erasure then waits for its notices, which wait for a permit too.
             await TestNode.Until(async () => !await node.Client.ListEventsAsync(new() { Subject = "ada" }).AnyAsync());
             busy.Dispose();
             Assert.Equal(1, await erasing);
@@ -72,7 +72,7 @@ public sealed class BackgroundWorkTests
 
     [Theory]
     [InlineData("send(note, after=0.05)"), InlineData("send(instance('app', 'other').note)")]
-    public async Task Timers_and_messages_of_active_programs_wait_for_a_turn_and_calls_do_not(string start)
+    public async Task Timers_and_messages_of_active_programs_wait_for_a_permit_and_calls_do_not(string start)
     {
         var noted = new TaskCompletionSource();
         await using TestNode node = await TestNode.StartAsync(":memory:", build: iridium =>
@@ -85,7 +85,7 @@ public sealed class BackgroundWorkTests
         );
         ClientContext context = node.Client.Context;
 
-        using (var busy = new BusyParty(context.Requests.Turns, context.RequestsOf("default").Steps))
+        using (var busy = new BusyParty(context.Requests.Permits, context.RequestsOf("default").Steps))
         {
             await app.SendAsync("start", []);
             await TestNode.Until(() => busy.Waiting > 0 || noted.Task.IsCompleted);
@@ -164,37 +164,37 @@ public sealed class BackgroundWorkTests
         Assert.True(after > before * 3 / 2, $"{before} before the restore, and {after} after it");
     }
 
-    /// <summary>Takes all turns of a party, as work that is computing does.</summary>
+    /// <summary>Takes all permits of a party, as work that is computing does.</summary>
     private sealed class BusyParty : RequestMeter, IDisposable
     {
-        private readonly RequestTurns _node;
-        private readonly RequestTurns.Party _party;
-        private readonly List<RequestTurns.Turn> _turns = [];
+        private readonly RequestPermits _node;
+        private readonly RequestPermits.Party _party;
+        private readonly List<RequestPermits.Permit> _permits = [];
 
-        public BusyParty(RequestTurns node, RequestTurns.Party party)
+        public BusyParty(RequestPermits node, RequestPermits.Party party)
         {
             (_node, _party) = (node, party);
             IsOnThread = true;
-            // More than fit, so that some still wait when other turns of the party end.
+            // More than fit, so that some still wait when other permits of the party end.
             while (Own < 1000)
             {
-                _turns.Add(new RequestTurns.Turn(party, this));
-                _ = node.StartAsync(_turns[^1]);
+                _permits.Add(new RequestPermits.Permit(party, this));
+                _ = node.StartAsync(_permits[^1]);
             }
         }
 
-        /// <summary>The turns that wait behind its own.</summary>
+        /// <summary>The permits that wait behind its own.</summary>
         public int Waiting => _party.Waiting.Count - Own;
 
-        private int Own => _turns.Count(turn => turn.Waiter is not null);
+        private int Own => _permits.Count(permit => permit.Waiter is not null);
 
         public override Task<T> ReadAsync<T>(Func<Task<T>> read, int readers, TimeSpan timeout) => read();
 
-        public override Task TakeTurnAsync() => Task.CompletedTask;
+        public override Task TakePermitAsync() => Task.CompletedTask;
 
-        public override void EndTurn() { }
+        public override void ReleasePermit() { }
 
-        public void Dispose() => _turns.ForEach(_node.End);
+        public void Dispose() => _permits.ForEach(_node.End);
 
         protected override void Charge(TimeSpan used) { }
     }

@@ -49,14 +49,14 @@ public sealed class RequestBudgetTests
     {
         var done = new TaskCompletionSource<int>();
         int started = 0;
-        _budget.Turns.NotePresence(AccountOf("quiet").Party);
+        _budget.Permits.NotePresence(AccountOf("quiet").Party);
         Task[] backlog =
         [
             .. Enumerable.Range(0, 1000).Select(_ => _budget.RunInBackgroundAsync(AccountOf("busy"), WorkAsync)),
         ];
 
         Assert.InRange(started, 1, 64);
-        Assert.True(Admit("busy").TakeTurnAsync().IsCompleted);
+        Assert.True(Admit("busy").TakePermitAsync().IsCompleted);
         Assert.True(_budget.RunInBackgroundAsync(AccountOf("quiet"), () => Task.FromResult(0)).IsCompleted);
         done.SetResult(0);
         await Task.WhenAll(backlog).WaitAsync(Patience);

@@ -123,7 +123,7 @@ public sealed class SharedResourceTests
                 return frame;
             }
         );
-        await tenant.ResultTurn.WaitAsync();
+        await tenant.ResultPermit.WaitAsync();
 
         Task<string>[] calls =
         [
@@ -136,7 +136,7 @@ public sealed class SharedResourceTests
         Assert.Equal(1, await client.GetProgram("maker", "other").Call<int>("small"));
         Assert.Equal(2_000_000, (await other.Call<string>("get")).Length);
         Assert.InRange(Volatile.Read(ref delivered), 0, 2 * RequestAccount.MaxResultBytes);
-        tenant.ResultTurn.Release();
+        tenant.ResultPermit.Release();
         Assert.All(await Task.WhenAll(calls), result => Assert.Equal(2_000_000, result.Length));
         Assert.InRange(largestFrame, 2_000_000, 40 * Megabyte);
         await tenant.Requests.Results.Ask(long.MaxValue).Granted.WaitAsync(TestNode.Patience);

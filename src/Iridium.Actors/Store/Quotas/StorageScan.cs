@@ -21,8 +21,8 @@ internal sealed record StoredPortion(
 /// Each page of programs has its own transaction, so a large tenant holds no snapshot for long. A row that exists
 /// throughout the scan is measured once. One that is added or deleted meanwhile may or may not be.
 /// </remarks>
-/// <param name="turns">Keeps the scans of all tenants to one of the store's readers.</param>
-internal sealed class StorageScan(SqlDatabase database, SemaphoreSlim turns, long tenant, string name)
+/// <param name="permits">Keeps the scans of all tenants to one of the store's readers.</param>
+internal sealed class StorageScan(SqlDatabase database, SemaphoreSlim permits, long tenant, string name)
 {
     private const int PageSize = 256;
 
@@ -97,7 +97,7 @@ internal sealed class StorageScan(SqlDatabase database, SemaphoreSlim turns, lon
 
     private async Task<T> MeasureAsync<T>(Func<SqlTransaction, ValueTask<T>> body)
     {
-        using var turn = await SemaphoreTurn.TakeAsync(turns, default).ConfigureAwait(false);
+        using var permit = await SemaphorePermit.TakeAsync(permits, default).ConfigureAwait(false);
         return await database.ReadAsync(body).ConfigureAwait(false);
     }
 

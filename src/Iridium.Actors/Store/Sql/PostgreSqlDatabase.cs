@@ -135,8 +135,10 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
         if (SynchronizationContext.Current is not null || TaskScheduler.Current != TaskScheduler.Default)
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         using var timeout = new CancellationTokenSource(Timeout);
-        using IDisposable? turn =
-            isWrite || isForLease ? null : await SemaphoreTurn.TakeAsync(_readers, timeout.Token).ConfigureAwait(false);
+        using IDisposable? permit =
+            isWrite || isForLease
+                ? null
+                : await SemaphorePermit.TakeAsync(_readers, timeout.Token).ConfigureAwait(false);
         return await RunUntilCommittedAsync(body, isWrite, isForLease, timeout).ConfigureAwait(false);
     }
 

@@ -88,7 +88,7 @@ public sealed class ChargingTests
             var context = new DefaultHttpContext { RequestAborted = left.Token };
             Task waiting = new IridiumAccess(app.Application.Services).AdmitAsync(context, "default", 1, () =>
             {
-                RequestMeter.Current!.EndTurn();
+                RequestMeter.Current!.ReleasePermit();
                 return Task.Delay(Timeout.Infinite, context.RequestAborted);
             });
             using (var busy = new BusyTenant(NodeOf(app)))
@@ -102,7 +102,7 @@ public sealed class ChargingTests
         });
 
     [Fact]
-    public Task A_call_that_has_waited_for_its_program_continues_in_a_turn() =>
+    public Task A_call_that_has_waited_for_its_program_continues_with_a_permit() =>
         new TestApplication().RunAsync(async app =>
         {
             const string Gate = """
@@ -135,7 +135,7 @@ public sealed class ChargingTests
         });
 
     [Fact]
-    public Task A_request_that_meets_a_limit_after_its_admission_keeps_a_turn_too() =>
+    public Task A_request_that_meets_a_limit_after_its_admission_keeps_a_permit_too() =>
         new TestApplication
         {
             Services = services => services.Configure<IridiumApiOptions>(options => options.MaxBodyBytes = 1024),
@@ -152,14 +152,14 @@ public sealed class ChargingTests
     [Theory]
     [InlineData(401, null)]
     [InlineData(403, "acme")]
-    public Task A_rejection_waits_for_a_turn_of_its_sender(int status, string? tenant) =>
+    public Task A_rejection_waits_for_a_permit_of_its_sender(int status, string? tenant) =>
         new TestApplication { Services = services => services.AddAuthentication().AddIridiumTokens() }.RunAsync(
             async app =>
             {
                 var tokens = app.Application.Services.GetRequiredService<IIridiumTokens>();
                 IssuedToken token = await tokens.CreateAsync("reader", IridiumRoles.Read, tenant: "acme");
                 RequestBudget budget = NodeOf(app).Requests;
-                RequestTurns.Party party = tenant is null
+                RequestPermits.Party party = tenant is null
                     ? budget.Anonymous.Party
                     : NodeOf(app).RequestsOf(tenant).Party;
 
@@ -171,7 +171,7 @@ public sealed class ChargingTests
                     )
                 ).Is(status);
 
-                // A turn expires only when another request looks at it.
+                // A permit expires only when another request looks at it.
                 Assert.Equal(1, party.Load);
             }
         );
@@ -223,30 +223,30 @@ public sealed class ChargingTests
 
         public override Task<T> ReadAsync<T>(Func<Task<T>> read, int readers, TimeSpan timeout) => read();
 
-        public override Task TakeTurnAsync() => Task.CompletedTask;
+        public override Task TakePermitAsync() => Task.CompletedTask;
 
-        public override void EndTurn() { }
+        public override void ReleasePermit() { }
 
         protected override void Charge(TimeSpan used) { }
     }
 
-    /// <summary>Takes all turns of the default tenant, as requests that are computing do.</summary>
+    /// <summary>Takes all permits of the default tenant, as requests that are computing do.</summary>
     private sealed class BusyTenant : IDisposable
     {
         private readonly ClientContext _node;
-        private readonly List<RequestTurns.Turn> _turns = [];
+        private readonly List<RequestPermits.Permit> _permits = [];
 
         public BusyTenant(ClientContext node)
         {
             _node = node;
             var computing = new Computing();
-            do _turns.Add(new RequestTurns.Turn(node.RequestsOf("default").Party, computing));
-            while (node.Requests.Turns.StartAsync(_turns[^1]).IsCompleted);
+            do _permits.Add(new RequestPermits.Permit(node.RequestsOf("default").Party, computing));
+            while (node.Requests.Permits.StartAsync(_permits[^1]).IsCompleted);
         }
 
         /// <summary>The requests that wait, apart from its own last one.</summary>
         public int Waiting => _node.RequestsOf("default").Party.Waiting.Count - 1;
 
-        public void Dispose() => _turns.ForEach(_node.Requests.Turns.End);
+        public void Dispose() => _permits.ForEach(_node.Requests.Permits.End);
     }
 }

@@ -7,11 +7,11 @@ namespace Iridium.Actors.Tenants;
 /// party has a rate: its next request starts as soon as one of its others ends. It is thread-safe.
 /// </summary>
 /// <remarks>
-/// A party can always have one turn. It gets further ones while the node has capacity to spare, or while it has less
-/// than an equal part. A turn weighs what the party's recent requests have cost, so the node works on dozens of calls
+/// A party can always have one permit. It gets further ones while the node has capacity to spare, or while it has less
+/// than an equal part. A permit weighs what the party's recent requests have cost, so the node works on dozens of calls
 /// at once, but on few pages.
 /// </remarks>
-internal sealed class RequestTurns(TimeProvider time, int cores)
+internal sealed class RequestPermits(TimeProvider time, int cores)
 {
     /// <summary>Enough calls to share their commits, and few enough to be answered in some milliseconds.</summary>
     private const int CapacityPerCore = 32;
@@ -26,18 +26,18 @@ internal sealed class RequestTurns(TimeProvider time, int cores)
     private static readonly TimeSpan Unit = TimeSpan.FromMicroseconds(100);
 
     /// <summary>
-    /// A turn ends after this time unless its request is computing. The request then waits for something, such as a
-    /// worker, and ten of them must not block their tenant.
+    /// A permit expires after this time unless its request is computing. The request then waits for something, such as
+    /// a worker, and ten of them must not block their tenant.
     /// </summary>
-    private static readonly TimeSpan TurnTime = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan PermitTime = TimeSpan.FromMilliseconds(100);
 
     /// <summary>How long after its latest request a party still counts as present.</summary>
     private static readonly TimeSpan Presence = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
 
-    /// <summary>The turns that have started, the oldest first.</summary>
-    private readonly LinkedList<Turn> _started = [];
+    /// <summary>The permits that are held, the oldest first.</summary>
+    private readonly LinkedList<Permit> _started = [];
     private readonly List<Party> _waitingParties = [];
     private int _load;
     private int _busyParties;
@@ -53,58 +53,58 @@ internal sealed class RequestTurns(TimeProvider time, int cores)
             Volatile.Write(ref _sharedUntil, time.GetTimestamp() + Presence.Seconds * time.TimestampFrequency);
     }
 
-    /// <summary>Completes when a turn has started. The caller must <see cref="End"/> it if it stops waiting.</summary>
-    public Task StartAsync(Turn turn)
+    /// <summary>Completes when a permit is granted. A caller that stops waiting must <see cref="End"/> it.</summary>
+    public Task StartAsync(Permit permit)
     {
-        Party party = turn.Party;
+        Party party = permit.Party;
         lock (_lock)
         {
-            if (turn.Node.List is not null)
-                return turn.Waiter?.Task ?? Task.CompletedTask;
+            if (permit.Node.List is not null)
+                return permit.Waiter?.Task ?? Task.CompletedTask;
             long now = time.GetTimestamp();
             Expire(now);
-            if (party.Waiting.Count == 0 && TryStart(turn, now))
+            if (party.Waiting.Count == 0 && TryStart(permit, now))
                 return Task.CompletedTask;
             if (party.Waiting.Count == 0)
                 _waitingParties.Add(party);
             // A request that has begun holds data, such as a page of output. It goes first, or all would hold theirs.
-            if (turn.Weight > 0)
-                party.Waiting.AddFirst(turn.Node);
+            if (permit.Weight > 0)
+                party.Waiting.AddFirst(permit.Node);
             else
-                party.Waiting.AddLast(turn.Node);
-            turn.Waiter = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                party.Waiting.AddLast(permit.Node);
+            permit.Waiter = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             if (!_isExpiring)
                 _ = ExpireWhileAnyWaitsAsync();
-            return turn.Waiter.Task;
+            return permit.Waiter.Task;
         }
     }
 
-    /// <summary>Ends a turn, or the wait for it. It can then be started again.</summary>
-    public void End(Turn turn)
+    /// <summary>Releases a permit, or ends the wait for it. It can then be requested again.</summary>
+    public void End(Permit permit)
     {
         lock (_lock)
         {
-            if (turn.Node.List == _started)
-                Remove(turn);
-            else if (turn.Node.List is not null)
-                StopWaiting(turn);
+            if (permit.Node.List == _started)
+                Remove(permit);
+            else if (permit.Node.List is not null)
+                StopWaiting(permit);
             StartWaiting();
         }
     }
 
-    /// <param name="turn">It has not started, or is its party's first that waits.</param>
-    private bool TryStart(Turn turn, long now)
+    /// <param name="permit">It has not started, or is its party's first that waits.</param>
+    private bool TryStart(Permit permit, long now)
     {
-        Party party = turn.Party;
-        int weight = turn.Meter is null ? 1 : party.Weight;
+        Party party = permit.Party;
+        int weight = permit.Meter is null ? 1 : party.Weight;
         int capacity = cores * CapacityPerCore * (now < Volatile.Read(ref _sharedUntil) ? 1 : LoneFactor);
         if (party.Load > 0 && _load + weight > capacity && party.Load + weight > capacity / _busyParties)
             return false;
-        if (turn.Waiter is not null)
-            StopWaiting(turn);
-        turn.Weight = weight;
-        turn.StartedAt = now;
-        _started.AddLast(turn.Node);
+        if (permit.Waiter is not null)
+            StopWaiting(permit);
+        permit.Weight = weight;
+        permit.StartedAt = now;
+        _started.AddLast(permit.Node);
         _busyParties += party.Load == 0 ? 1 : 0;
         party.Load += weight;
         _load += weight;
@@ -123,28 +123,28 @@ internal sealed class RequestTurns(TimeProvider time, int cores)
         }
     }
 
-    private void StopWaiting(Turn turn)
+    private void StopWaiting(Permit permit)
     {
-        turn.Party.Waiting.Remove(turn.Node);
-        if (turn.Party.Waiting.Count == 0)
-            _waitingParties.Remove(turn.Party);
-        turn.Waiter!.SetResult();
-        turn.Waiter = null;
+        permit.Party.Waiting.Remove(permit.Node);
+        if (permit.Party.Waiting.Count == 0)
+            _waitingParties.Remove(permit.Party);
+        permit.Waiter!.SetResult();
+        permit.Waiter = null;
     }
 
-    private void Remove(Turn turn)
+    private void Remove(Permit permit)
     {
-        _started.Remove(turn.Node);
-        _load -= turn.Weight;
-        turn.Party.Load -= turn.Weight;
-        _busyParties -= turn.Party.Load == 0 ? 1 : 0;
-        if (turn.Meter is not null)
-            turn.Party.Reweigh();
+        _started.Remove(permit.Node);
+        _load -= permit.Weight;
+        permit.Party.Load -= permit.Weight;
+        _busyParties -= permit.Party.Load == 0 ? 1 : 0;
+        if (permit.Meter is not null)
+            permit.Party.Reweigh();
     }
 
     private void Expire(long now)
     {
-        while (_started.First?.Value is { } oldest && time.GetElapsedTime(oldest.StartedAt, now) >= TurnTime)
+        while (_started.First?.Value is { } oldest && time.GetElapsedTime(oldest.StartedAt, now) >= PermitTime)
         {
             if (oldest.Meter is not { IsOnThread: true })
             {
@@ -163,7 +163,7 @@ internal sealed class RequestTurns(TimeProvider time, int cores)
         _isExpiring = true;
         for (bool continues = true; continues; )
         {
-            await Task.Delay(TurnTime / 4, time).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            await Task.Delay(PermitTime / 4, time).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             lock (_lock)
             {
                 Expire(time.GetTimestamp());
@@ -177,8 +177,8 @@ internal sealed class RequestTurns(TimeProvider time, int cores)
     /// <summary>A tenant's requests, background work or steps; the operators; or all who have no identity.</summary>
     public sealed class Party
     {
-        /// <summary>The average follows this many turns. One very costly turn gives the full weight.</summary>
-        private const int AveragedTurns = 8;
+        /// <summary>The average follows this many permits. One very costly request gives the full weight.</summary>
+        private const int AveragedPermits = 8;
 
         private long _spentTicks;
         private double _averageCost;
@@ -186,39 +186,39 @@ internal sealed class RequestTurns(TimeProvider time, int cores)
         /// <summary>The party that it works for, and so is alone with; otherwise null.</summary>
         public Party? Principal { get; init; }
 
-        internal LinkedList<Turn> Waiting { get; } = [];
+        internal LinkedList<Permit> Waiting { get; } = [];
 
-        /// <summary>The weight of its turns that have started.</summary>
+        /// <summary>The weight of its permits that are held.</summary>
         internal int Load { get; set; }
 
         internal int Weight => Math.Clamp((int)_averageCost, 1, MaxWeight);
 
-        /// <summary>Notes CPU time or a read of one of its requests, in a turn or after it.</summary>
+        /// <summary>Notes CPU time or a read of one of its requests, with a permit or after its release.</summary>
         public void Spend(TimeSpan cost) => Interlocked.Add(ref _spentTicks, cost.Ticks);
 
         internal void Reweigh()
         {
             double cost = (double)Interlocked.Exchange(ref _spentTicks, 0) / Unit.Ticks;
-            _averageCost += (Math.Min(cost, AveragedTurns * MaxWeight) - _averageCost) / AveragedTurns;
+            _averageCost += (Math.Min(cost, AveragedPermits * MaxWeight) - _averageCost) / AveragedPermits;
         }
     }
 
-    public sealed class Turn
+    public sealed class Permit
     {
         /// <param name="meter">Null for a request that costs about as much as a call, such as a rejection.</param>
-        public Turn(Party party, RequestMeter? meter)
+        public Permit(Party party, RequestMeter? meter)
         {
             Party = party;
             Meter = meter;
-            Node = new LinkedListNode<Turn>(this);
+            Node = new LinkedListNode<Permit>(this);
         }
 
         internal Party Party { get; }
 
         internal RequestMeter? Meter { get; }
 
-        /// <summary>Its place among the started turns, or among the waiting ones of its party.</summary>
-        internal LinkedListNode<Turn> Node { get; }
+        /// <summary>Its place among the held permits, or among the waiting ones of its party.</summary>
+        internal LinkedListNode<Permit> Node { get; }
 
         internal TaskCompletionSource? Waiter { get; set; }
 

@@ -1,20 +1,20 @@
 namespace Iridium.Actors;
 
 /// <summary>A semaphore for each key, which exists only while somebody uses it. It is thread-safe.</summary>
-/// <param name="turns">How many can have a turn of one key at once.</param>
-internal sealed class KeyedTurns(int turns)
+/// <param name="permits">How many can have a permit of one key at once.</param>
+internal sealed class KeyedSemaphore(int permits)
 {
-    private readonly Dictionary<string, (SemaphoreSlim Turns, int Users)> _keys = [];
+    private readonly Dictionary<string, (SemaphoreSlim Permits, int Users)> _keys = [];
 
-    /// <summary>Returns how many have a turn, or wait for one.</summary>
+    /// <summary>Returns how many have a permit, or wait for one.</summary>
     public int CountOf(string key)
     {
         lock (_keys)
             return _keys.GetValueOrDefault(key).Users;
     }
 
-    /// <summary>Waits for a turn, which the caller must dispose once.</summary>
-    public async ValueTask<Turn> TakeAsync(string key, CancellationToken cancellationToken = default)
+    /// <summary>Waits for a permit, which the caller must dispose once.</summary>
+    public async ValueTask<Permit> TakeAsync(string key, CancellationToken cancellationToken = default)
     {
         try
         {
@@ -25,7 +25,7 @@ internal sealed class KeyedTurns(int turns)
             AddUsers(key, -1);
             throw;
         }
-        return new Turn(this, key);
+        return new Permit(this, key);
     }
 
     private SemaphoreSlim AddUsers(string key, int count)
@@ -33,14 +33,14 @@ internal sealed class KeyedTurns(int turns)
         lock (_keys)
         {
             _keys.Remove(key, out var used);
-            used = (used.Turns ?? new SemaphoreSlim(turns), used.Users + count);
+            used = (used.Permits ?? new SemaphoreSlim(permits), used.Users + count);
             if (used.Users > 0)
                 _keys.Add(key, used);
-            return used.Turns;
+            return used.Permits;
         }
     }
 
-    public readonly struct Turn(KeyedTurns owner, string key) : IDisposable
+    public readonly struct Permit(KeyedSemaphore owner, string key) : IDisposable
     {
         public void Dispose() => owner.AddUsers(key, -1).Release();
     }
