@@ -111,7 +111,6 @@ public sealed class WorkerTests
     }
 
     [Fact]
-    [Trait("Category", "Long")]
     public async Task Tenants_share_a_worker_only_by_name_and_the_least_recently_used_makes_room()
     {
         await using TestNode node = await WorkerNode.StartAsync(options => options.Isolation.MaxWorkers = 2);
