@@ -62,6 +62,11 @@ groups:
         for: 30m
         labels: { severity: warning }
         annotations: { summary: "Programs of {{ $labels.iridium_tenant }} have open failures. Run iridium ps --status failed." }
+      - alert: IridiumTenantsWaitForWorkers
+        expr: iridium_worker_waiting > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: "Tenants keep waiting for workers on {{ $labels.instance }}. Add memory, cores or nodes, or raise max-workers." }
       - alert: IridiumTenantNearlyFull
         expr: max by (iridium_tenant) (iridium_tenant_stored_share) > 0.8
         for: 10m
