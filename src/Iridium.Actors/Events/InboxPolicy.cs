@@ -80,7 +80,10 @@ internal static class InboxPolicy
         var delay = TimeSpan.FromSeconds(Math.Min(row.Attempts + 1, isUrgent ? MaxNoticeSeconds : MaxEventSeconds));
         return refusal switch
         {
-            Busy { WakesEvents: true } => new(InboxState.Blocked, reason, UnlessWoken),
+            Busy { WakesEvents: true } when row.State == InboxState.Blocked => new(row.State, reason, UnlessWoken),
+            // A deploy wakes only the rows that are blocked already, so it misses one whose first refusal is on its
+            // way. Only a second refusal shows that nothing has changed meanwhile.
+            Busy { WakesEvents: true } => new(InboxState.Blocked, reason, TimeSpan.FromSeconds(MaxEventSeconds)),
             Failed { Kind: FailureKind.Quota } => new(InboxState.NoRoom, reason, delay),
             _ => new(InboxState.Postponed, reason, delay),
         };

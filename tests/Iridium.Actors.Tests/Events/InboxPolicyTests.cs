@@ -36,4 +36,17 @@ public sealed class InboxPolicyTests
 
         Assert.Equal(expected, Assert.IsType<Invoke>(InboxPolicy.RequestOf(row, subscriber)).Function);
     }
+
+    [Fact]
+    public void A_blocked_event_waits_long_only_after_its_second_refusal()
+    {
+        var row = new InboxRow(new ProgramId("acme", "app/a"), "key", InboxKind.Event, Number: 1, Revision: 0);
+        var refusal = new Busy("sync() has failed") { WakesEvents = true };
+
+        Postponement first = InboxPolicy.Postpone(row, refusal);
+        Postponement second = InboxPolicy.Postpone(row with { State = first.State }, refusal);
+
+        Assert.Equal((InboxState.Blocked, TimeSpan.FromSeconds(30)), (first.State, first.Delay));
+        Assert.Equal((InboxState.Blocked, TimeSpan.FromMinutes(10)), (second.State, second.Delay));
+    }
 }
