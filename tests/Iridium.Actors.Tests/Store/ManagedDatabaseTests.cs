@@ -107,6 +107,30 @@ public sealed class ManagedDatabaseTests : StoreTest
     }
 
     [PostgreSqlFact]
+    public async Task The_refusal_is_reported_if_the_time_ends_during_another_attempt()
+    {
+        using var timeout = new CancellationTokenSource();
+        var source = new NpgsqlDataSourceBuilder($"{await CreateRoleAsync(limit: 0)}");
+        string password = source.ConnectionStringBuilder.Password!;
+        source.ConnectionStringBuilder.Password = null;
+        int attempts = 0;
+        source.UsePasswordProvider(
+            _ => password,
+            async (_, _) =>
+            {
+                if (++attempts == 2)
+                    await timeout.CancelAsync();
+                return password;
+            }
+        );
+        using var pool = new PostgreSqlPool(source.Build(), size: 4, NullLogger.Instance);
+
+        var error = await Assert.ThrowsAsync<PostgresException>(() => pool.TakeAsync(isForLease: false, timeout.Token));
+
+        Assert.Equal(PostgresErrorCodes.TooManyConnections, error.SqlState);
+    }
+
+    [PostgreSqlFact]
     public async Task A_node_keeps_working_when_its_password_changes_and_its_connections_end()
     {
         NpgsqlConnectionStringBuilder settings = await CreateRoleAsync(limit: -1);

@@ -80,12 +80,25 @@ internal sealed class PostgreSqlPool(NpgsqlDataSource source, int size, ILogger 
     /// <exception cref="ObjectDisposedException">The pool was disposed, possibly during the wait.</exception>
     public async Task<NpgsqlConnection> TakeAsync(bool isForLease, CancellationToken timeout)
     {
-        while (true)
+        try
         {
-            NpgsqlConnection? connection = await WaitAsync(isForLease, timeout).ConfigureAwait(false)
-                ?? await TryOpenAsync(timeout).ConfigureAwait(false);
-            if (connection is not null)
-                return connection;
+            NpgsqlConnection? connection = null;
+            while (connection is null)
+            {
+                connection = await WaitAsync(isForLease, timeout).ConfigureAwait(false);
+                connection ??= await TryOpenAsync(timeout).ConfigureAwait(false);
+            }
+            return connection;
+        }
+        // The time can end during a pause or during the next attempt. In both cases, the refusal is what has used it.
+        catch (Exception error) when (timeout.IsCancellationRequested && error is not ObjectDisposedException)
+        {
+            lock (_gate)
+            {
+                if (IsScarce)
+                    throw _refusal!;
+            }
+            throw;
         }
     }
 
@@ -128,9 +141,7 @@ internal sealed class PostgreSqlPool(NpgsqlDataSource source, int size, ILogger 
             await pause.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             lock (_gate)
             {
-                if (timeout.IsCancellationRequested && IsScarce)
-                    waiter.TrySetException(_refusal!);
-                else if (timeout.IsCancellationRequested)
+                if (timeout.IsCancellationRequested)
                     waiter.TrySetCanceled(timeout);
                 Serve();
             }
