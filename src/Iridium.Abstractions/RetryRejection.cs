@@ -30,7 +30,7 @@ public enum RetryRejection
     UpgradeRejected = 7,
 
     /// <summary>
-    /// The program cannot be retried at all, for example because it has ended or is a script.
+    /// The program cannot be retried at all, for example because it has ended or is a one-shot program.
     /// </summary>
     NotRetryable = 8,
 

@@ -144,8 +144,8 @@ public interface IIridiumAdmin : IIridiumClient
     IProgramAdmin GetProgram(ProgramId id);
 
     /// <summary>
-    /// Starts a script: a program that runs to its end. Spawning a durable script again returns the existing one, and
-    /// deploys changed source as its next version.
+    /// Starts a script as a one-shot program, which runs to its end. Spawning a durable script again returns the
+    /// existing one, and deploys changed source as its next version.
     /// </summary>
     /// <param name="source">The program.</param>
     /// <param name="options">Name, node, arguments and restart policy.</param>

@@ -188,8 +188,8 @@ public sealed record TenantLimits
     public long? MaxMemoryBytes { get; init; }
 
     /// <summary>
-    /// Fuel for one call, and for a script between two waits. The default is <see cref="VmOptions.MaxCallFuel"/>. It
-    /// does not limit the scripts of the default tenant.
+    /// Fuel for one call, and for a one-shot program between two waits. The default is
+    /// <see cref="VmOptions.MaxCallFuel"/>. It does not limit the one-shot programs of the default tenant.
     /// </summary>
     public long? MaxFuelPerCall { get; init; }
 

@@ -18,7 +18,7 @@ public partial interface IProgramAdmin : IProgramHandle
     /// </exception>
     Task StartAsync(string? node = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Gives a script a line for <c>input()</c>, and returns when the line is committed.</summary>
+    /// <summary>Gives a one-shot program a line for <c>input()</c>, and returns when the line is committed.</summary>
     /// <param name="line">The line, without a line terminator.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="ProgramEndedException">The script has ended.</exception>
@@ -26,7 +26,7 @@ public partial interface IProgramAdmin : IProgramHandle
     Task WriteLineAsync(string line, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Ends a script's input after the lines written so far: <c>input()</c> then raises <c>EOFError</c>.
+    /// Ends a one-shot program's input after the lines written so far: <c>input()</c> then raises <c>EOFError</c>.
     /// </summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task CloseInputAsync(CancellationToken cancellationToken = default);

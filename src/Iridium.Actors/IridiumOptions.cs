@@ -444,7 +444,7 @@ public sealed class VmOptions
     public OutputOptions Output { get; set; } = new();
 
     /// <summary>
-    /// Limits on the restarts of a script that has a restart policy, as with <c>!spawn --restart</c>.
+    /// Limits on the restarts of a one-shot program that has a restart policy, as with <c>!spawn --restart</c>.
     /// </summary>
     public RestartOptions Restart { get; set; } = new();
 }

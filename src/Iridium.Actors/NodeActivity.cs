@@ -32,7 +32,7 @@ internal sealed record RecentRejection(string What, string Reason, long Count, D
 /// <summary>The counts of one interval.</summary>
 /// <param name="Start">When it began. It is a multiple of <see cref="Length"/> on every node.</param>
 /// <param name="Calls">The calls that programs on the node completed, timers included.</param>
-/// <param name="Failures">The calls and scripts that failed there.</param>
+/// <param name="Failures">The calls and one-shot programs that failed there.</param>
 /// <param name="Latencies">
 /// A histogram of how long the node's clients waited: item <c>i</c> counts the waits up to <see cref="LatencyBound"/>.
 /// </param>

@@ -27,7 +27,7 @@ public sealed record ProgramDescription
     /// <summary>The file name of its main module.</summary>
     public string File { get; init; } = "";
 
-    /// <summary>Whether it is a script or a service.</summary>
+    /// <summary>Whether it is a one-shot program or a service.</summary>
     public ProgramKind Kind { get; init; }
 
     /// <summary>Whether it survives the failure of its node, as every named program does.</summary>

@@ -5,7 +5,7 @@ namespace Iridium.Actors;
 /// <param name="Bytes">The image.</param>
 internal sealed record ProgramImage(string File, ReadOnlyMemory<byte> Bytes);
 
-/// <summary>Options for a script.</summary>
+/// <summary>Options for a one-shot program.</summary>
 public sealed record SpawnOptions
 {
     /// <summary>

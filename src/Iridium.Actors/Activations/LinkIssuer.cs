@@ -59,7 +59,9 @@ internal sealed class LinkIssuer(
         ProgramRecord record = await FindAsync(id, cancellationToken).ConfigureAwait(false)
             ?? throw new ProgramNotFoundException($"There is no program '{id}'. A link does not create its instance.");
         if (!link.IsQuery && record.Origin.Kind != ProgramKind.Service)
-            throw new ArgumentException($"'{id}' is a script, and has no functions to call. Deploy it as a service.");
+            throw new ArgumentException(
+                $"'{id}' is a one-shot program, and has no functions to call. Deploy it as a service."
+            );
         if (!link.IsQuery && record.State.Status.IsFinal)
             throw new ProgramEndedException(Failed.Ended(id, record.State.Status).Message);
         var template = await catalog.GetTemplateAsync(id.Tenant, record.Origin.Template.Hex).ConfigureAwait(false);

@@ -30,7 +30,7 @@ internal sealed class OutputFeed(
         var owner = new Updates(0, [], null, 0, 0, node.NodeId, new ProgramAttached(node.Alias, node.ProcessId))
         {
             StoredAs = activation.IsNamed ? activation.Record.Instance : 0,
-            Restarts = activation.Template.ProgramKind == ProgramKind.Script,
+            Restarts = activation.Template.ProgramKind == ProgramKind.OneShot,
         };
         _subscriptions = new Subscriptions(outputEnd, owner);
     }

@@ -50,8 +50,8 @@ internal sealed class Probation(Activation activation, CatalogRow row, StepChann
         if (program.IsCallingHost)
             return false;
         bool hasProgressed =
-            activation.Template.ProgramKind == ProgramKind.Script
-                ? elapsed > Quarantine.ScriptProbation
+            activation.Template.ProgramKind == ProgramKind.OneShot
+                ? elapsed > Quarantine.OneShotProbation
                 : program.Calls > _inheritedCalls;
         return program.IsIdle || program.IsWaitingForProgram || isPaused || hasProgressed;
     }

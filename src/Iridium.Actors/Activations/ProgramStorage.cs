@@ -140,7 +140,7 @@ internal sealed class ProgramStorage(
     {
         if (activation.IsNamed)
             return session.Store?.CommitAsync(commit) ?? Task.FromResult(CommitOutcome.Fenced);
-        bool isBilled = commit.UsedFuel > 0 && activation.Template.ProgramKind == ProgramKind.Script;
+        bool isBilled = commit.UsedFuel > 0 && activation.Template.ProgramKind == ProgramKind.OneShot;
         if (isBilled && session.Store is { } store)
             _ = RecordUsageAsync(store, commit);
         return Task.FromResult(CommitOutcome.Committed);

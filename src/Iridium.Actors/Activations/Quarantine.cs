@@ -16,8 +16,10 @@ internal static class Quarantine
     /// <summary>How long a program that has unfinished work stays on probation.</summary>
     public static readonly TimeSpan MaxProbation = TimeSpan.FromSeconds(10);
 
-    /// <summary>The same for a script that only computes, which could otherwise hold up every other suspect.</summary>
-    public static readonly TimeSpan ScriptProbation = TimeSpan.FromMilliseconds(50);
+    /// <summary>
+    /// The same for a one-shot program that only computes, which could otherwise hold up every other suspect.
+    /// </summary>
+    public static readonly TimeSpan OneShotProbation = TimeSpan.FromMilliseconds(50);
 
     /// <summary>A crash also interrupts innocent programs, so a single one does not lead to probation.</summary>
     private const int InterruptionsOfSuspect = 2;

@@ -302,8 +302,8 @@ internal sealed class Importer(
         CheckLimit(recorded.MaxTasks, _programLimits.MaxTasks, "iridium.limits.max-tasks");
         CheckLimit(recorded.MaxTimers, _programLimits.MaxTimers, "iridium.limits.max-timers");
         CheckLimit(recorded.MaxHostCalls, _programLimits.MaxHostCalls, "iridium.limits.max-host-calls-in-flight");
-        bool isUnboundedScript = _program!.Record.Origin.Kind == ProgramKind.Script && !recorded.BoundsScripts;
-        if (isUnboundedScript && _programLimits.BoundsScripts)
+        bool isUnboundedOneShot = _program!.Record.Origin.Kind == ProgramKind.OneShot && !recorded.BoundsOneShots;
+        if (isUnboundedOneShot && _programLimits.BoundsOneShots)
             throw new QuotaExceededException(
                 nameof(TenantLimits.MaxFuelPerCall),
                 $"The script '{_program.Record.Id}' ran without a limit on its fuel, which only the tenant "

@@ -29,7 +29,7 @@ internal sealed class ActivationTable(int maxRetired)
     public IEnumerable<ActiveProgram> ScriptsOf(string tenant) =>
         from program in All
         where !program.IsNamed && program.Id.Tenant == tenant
-        where program.Activation.Template.ProgramKind == ProgramKind.Script
+        where program.Activation.Template.ProgramKind == ProgramKind.OneShot
         orderby program.Activation.Number
         select program;
 

@@ -194,7 +194,7 @@ internal sealed class ProgramPlacer(
             );
         }
         Template template = await catalog.GetTemplateAsync(tenant.Name, hash).ConfigureAwait(false);
-        if (template.ProgramKind == ProgramKind.Script && id.Key.Length > 0)
+        if (template.ProgramKind == ProgramKind.OneShot && id.Key.Length > 0)
             return Fail(FailureKind.NotFound, $"There is no program '{id}'.");
         Rollout? rollout = await FindRolloutAsync(tenant, template).ConfigureAwait(false);
         if (CheckState(tenant, template.Deployment, rollout?.Latest.State ?? DeploymentState.Active) is { } paused)

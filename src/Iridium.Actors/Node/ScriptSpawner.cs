@@ -41,7 +41,7 @@ internal sealed class ScriptSpawner(
                 .AskBesideProgramsAsync<Examined>(new Examine(image), CancellationToken.None)
                 .ConfigureAwait(false);
             Template given = Template.Parser.ParseFrom(spawn.Template);
-            var template = Template.For(examined.Summary, image.Hash, given.File, ProgramKind.Script);
+            var template = Template.For(examined.Summary, image.Hash, given.File, ProgramKind.OneShot);
             template.Restart = given.Restart;
             template.IsInputClosed = given.IsInputClosed;
             template.Arguments.AddRange(given.Arguments);

@@ -270,7 +270,9 @@ internal sealed class Deployer(
         };
 
     /// <inheritdoc cref="DeploymentPlan.UndefinedNames"/>
-    /// <remarks>The first version of a script is run as any script is, and fails when it reaches such a name.</remarks>
+    /// <remarks>
+    /// The first version of a one-shot program is run unchecked, and fails when it reaches such a name.
+    /// </remarks>
     private async Task<DeploymentPlan> AddUndefinedNamesAsync(DeploymentPlan plan, Candidate candidate)
     {
         if (candidate.Previous is null && candidate.Template.ProgramKind != ProgramKind.Service)
@@ -470,7 +472,7 @@ internal sealed class Deployer(
         }
         bool arePython = summary.IsPython && (await ExamineAsync(image!).ConfigureAwait(false)).IsPython;
         return previous.ProgramKind != candidate.Template.ProgramKind
-                ? $"The name '{name}' is taken by a service, which cannot become a script. {Advice}"
+                ? $"The name '{name}' is taken by a service, which cannot become a one-shot program. {Advice}"
             : !arePython
                 ? $"The name '{name}' is taken by a program with other source or options, and only Python can be "
                     + $"upgraded. {Advice}"

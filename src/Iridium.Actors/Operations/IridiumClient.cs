@@ -409,7 +409,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         var settings = new Template
         {
             File = image.File,
-            Kind = (int)ProgramKind.Script,
+            Kind = (int)ProgramKind.OneShot,
             Restart = (int)options.Restart,
             IsInputClosed = options.IsInputClosed,
             Arguments = { context.CheckStrings(options.Arguments, nameof(options)) },

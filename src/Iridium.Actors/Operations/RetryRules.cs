@@ -12,7 +12,7 @@ internal static class RetryRules
     {
         string? obstacle = program switch
         {
-            { Origin.Kind: not ProgramKind.Service } => "it is a script, and has no calls",
+            { Origin.Kind: not ProgramKind.Service } => "it is a one-shot program, and has no calls",
             { State.Status.IsFinal: true } => "it has ended",
             { State.Status: ProgramStatus.Faulted } => "it is faulted, and must be resumed first",
             { Suspension: not null } => "it is suspended, and must be resumed first",

@@ -377,7 +377,7 @@ internal sealed class Tenant
             StackSlots = _options.Vm.MaxStackSlots,
             CallFuel = Limits.MaxFuelPerCall!.Value,
             FuelSource = limits.MaxFuelPerCall is null ? LimitSource.Node : LimitSource.Tenant,
-            BoundsScripts = Name != ProgramId.DefaultTenant,
+            BoundsOneShots = Name != ProgramId.DefaultTenant,
             OutputBytes = _options.Vm.Output.Total,
             PayloadBytes = _options.Limits.MaxPayloadBytes,
             MaxTasks = _options.Limits.MaxTasks,

@@ -186,7 +186,7 @@ internal sealed record VariableChange(string? Before, string? After, bool IsByLi
 /// <summary>What a <see cref="TimelineEntry"/> records.</summary>
 internal enum TimelineEntryKind
 {
-    /// <summary>A service's top-level code, or one run of a script.</summary>
+    /// <summary>A service's top-level code, or one run of a one-shot program.</summary>
     TopLevel,
 
     /// <summary>A call from a client or another program.</summary>
@@ -209,7 +209,7 @@ internal enum TimelineEntryKind
     /// </summary>
     Wait,
 
-    /// <summary>A script read a line.</summary>
+    /// <summary>A one-shot program read a line.</summary>
     Input,
 
     /// <summary>The program was upgraded to another version.</summary>

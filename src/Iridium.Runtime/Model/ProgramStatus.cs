@@ -34,8 +34,8 @@ public enum ProgramStatus
     Completed = 8,
 
     /// <summary>
-    /// It has raised an exception that nobody has dealt with. If that was in a script or in top-level code, it has
-    /// ended. A service whose sent call, timer or task has failed still serves calls, and has open failures.
+    /// It has raised an exception that nobody has dealt with. If that was in a one-shot program or in top-level code,
+    /// it has ended. A service whose sent call, timer or task has failed still serves calls, and has open failures.
     /// </summary>
     Failed = 9,
 
@@ -124,7 +124,9 @@ public sealed record ProgramFailure
 /// <param name="Function">The function to call.</param>
 internal sealed record ProgramTimer(DateTimeOffset Due, string Program, string Function);
 
-/// <summary>When a script that has ended is started again, within the limits of <c>RestartOptions</c>.</summary>
+/// <summary>
+/// When a one-shot program that has ended is started again, within the limits of <c>RestartOptions</c>.
+/// </summary>
 public enum RestartPolicy
 {
     /// <summary>The script runs once.</summary>

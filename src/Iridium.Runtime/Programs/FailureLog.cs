@@ -42,7 +42,7 @@ internal sealed class FailureLog(Journal log, ProgramOutput output, long count)
         output.Flush(log.Clock.Now);
     }
 
-    /// <summary>Reports the end of a script that has failed.</summary>
+    /// <summary>Reports the end of a one-shot program that has failed.</summary>
     public void ReportCrash(Machine machine, LimitFailure limits)
     {
         if (machine.State.Stop == Stop.Raised)

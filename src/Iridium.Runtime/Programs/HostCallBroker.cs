@@ -402,8 +402,8 @@ internal sealed class HostCallBroker(
         machine.HostCalls + (Pending is null ? 0 : 1 + Pending.NumbersUsed);
 
     /// <summary>
-    /// Notes the numbers that an upgrade has used. The call that a script is blocked on keeps its own, because its
-    /// idempotency key and its approval depend on that.
+    /// Notes the numbers that an upgrade has used. The call that a one-shot program is blocked on keeps its own,
+    /// because its idempotency key and its approval depend on that.
     /// </summary>
     /// <returns>The machine's new count of host calls.</returns>
     public long UseNumbersUpTo(long latest, RuntimeMachine machine)
@@ -578,7 +578,7 @@ internal sealed class HostCallBroker(
     private static HostResultData NotCallable(string function) =>
         HostResultData.Error(
             "HostError",
-            $"{function}() needs a service: this program is a script, and its functions cannot be called"
+            $"{function}() needs a service: the functions of a one-shot program cannot be called"
         );
 
     private HostResultData? Validate(string? program, string function)

@@ -87,8 +87,8 @@ internal sealed class Journal(OutputGate gate, ProgramSnapshot snapshot, long se
 
     /// <summary>Takes the next stored record.</summary>
     /// <param name="isBlocked">
-    /// If not, a record that the machine must first reach is left. No other may wait, because a script need never block
-    /// again.
+    /// If not, a record that the machine must first reach is left. No other may wait, because a one-shot program need
+    /// never block again.
     /// </param>
     public bool TryReplay(bool isBlocked, [NotNullWhen(true)] out JournalRecord? recorded)
     {

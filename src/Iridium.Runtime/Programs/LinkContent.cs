@@ -61,7 +61,7 @@ internal sealed partial class LinkContent
     /// <summary>Returns whether an instance is the link's own, and not a later one of that name.</summary>
     /// <param name="run">
     /// The number of a service's run, because after <c>end(delete=True)</c> its successor has the same row. It is 0 for
-    /// a script, which stays the same when it restarts.
+    /// a one-shot program, which stays the same when it restarts.
     /// </param>
     public bool Opens(long instance, int run) => instance == Instance && (run == 0 || run == Restarts + 1);
 

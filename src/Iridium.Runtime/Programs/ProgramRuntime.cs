@@ -9,8 +9,9 @@ using Iridium.Vm.Execution;
 namespace Iridium.Runtime.Programs;
 
 /// <summary>
-/// One program as a state machine without I/O, clock or threads. It runs scripts, services and prompts, durable or in
-/// memory, in assembly or Python. The VM is deterministic, so the program's inputs are all that it journals.
+/// One program as a state machine without I/O, clock or threads. It runs one-shot programs, services and prompts,
+/// durable or in memory, in assembly or Python. The VM is deterministic, so the program's inputs are all that it
+/// journals.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -44,7 +45,7 @@ internal sealed class ProgramRuntime
     private const int TaskBytes = 500;
 
     private readonly OutputGate _gate;
-    private readonly ScriptInput _input;
+    private readonly InputLines _input;
     private RuntimeCommit? _inFlight;
 
     private ProgramRuntime(ProgramContext context, ProgramSnapshot snapshot, long sequenceNr, long storedOutputEnd)
@@ -54,7 +55,7 @@ internal sealed class ProgramRuntime
         _gate = new OutputGate(context.IsDurable);
         Journal = new Journal(_gate, snapshot, sequenceNr);
         Inbox = new Inbox(_gate, Journal, snapshot);
-        _input = new ScriptInput(snapshot, template.IsInputClosed || template.ProgramKind == ProgramKind.Service);
+        _input = new InputLines(snapshot, template.IsInputClosed || template.ProgramKind == ProgramKind.Service);
         Output = new ProgramOutput(_gate, context.IsDurable, snapshot.OutputEnd, storedOutputEnd);
         Host = new HostCallBroker(context, Journal, _gate, Inbox, snapshot);
         Execution = new RuntimeExecutor(context, Journal, _gate, Inbox, _input, Output, Host, snapshot);
@@ -147,8 +148,8 @@ internal sealed class ProgramRuntime
     public bool IsBlocked => !Execution.CanRun && !Upgrades.IsDue && !Execution.IsWaitingForCommit;
 
     /// <summary>
-    /// Whether the state is one that a query may see although the program could continue. A script has no calls to wait
-    /// for.
+    /// Whether the state is one that a query may see although the program could continue. A one-shot program has no
+    /// calls to wait for.
     /// </summary>
     public bool IsBetweenSteps => !Upgrades.IsDue && (!Context.IsService || !Current.IsRunning);
 
@@ -455,8 +456,8 @@ internal sealed class ProgramRuntime
             Record(new JournalRecord { CancellationOverdue = call.Number });
         Execution.EnforceEndingDeadline();
         TryComplete();
-        // A script can be upgraded only while it waits, so its sleep must not end first.
-        if (Upgrades.IsDue && Context.Template.ProgramKind == ProgramKind.Script)
+        // A one-shot program can be upgraded only while it waits, so its sleep must not end first.
+        if (Upgrades.IsDue && Context.Template.ProgramKind == ProgramKind.OneShot)
             return;
         Poll();
         if (Execution.RestartDue <= Journal.Clock.Monotonic)

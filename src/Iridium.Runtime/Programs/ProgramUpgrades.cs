@@ -49,7 +49,7 @@ internal sealed class ProgramUpgrades(
     Journal log,
     OutputGate gate,
     Inbox inbox,
-    ScriptInput input,
+    InputLines input,
     HostCallBroker host,
     RuntimeExecutor executor,
     ProgramSnapshot snapshot

@@ -10,7 +10,7 @@ internal sealed class RequestHandler(
     ProgramContext context,
     OutputGate gate,
     Inbox inbox,
-    ScriptInput input,
+    InputLines input,
     HostCallBroker host,
     RuntimeExecutor executor
 )
@@ -188,7 +188,8 @@ internal sealed class RequestHandler(
             );
         if (!context.IsService)
         {
-            string message = $"'{context.Id}' is a script, and has no functions to call. Deploy it as a service.";
+            string message =
+                $"'{context.Id}' is a one-shot program, and has no functions to call. Deploy it as a service.";
             return invoke.Function is ""
                 ? new Done()
                 : new Failed(FailureKind.MissingFunction, message, invoke.Function);

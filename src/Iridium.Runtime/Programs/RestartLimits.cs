@@ -1,6 +1,6 @@
 namespace Iridium.Runtime.Programs;
 
-/// <summary>Decides whether and when a script that has exited is started again.</summary>
+/// <summary>Decides whether and when a one-shot program that has exited is started again.</summary>
 /// <param name="Within">The window in which restarts are counted.</param>
 internal sealed record RestartLimits(int MaxRestarts, TimeSpan Within, TimeSpan MinBackoff, TimeSpan MaxBackoff)
 {

@@ -18,7 +18,7 @@ internal sealed class RuntimeExecutor
     private readonly Journal _log;
     private readonly OutputGate _gate;
     private readonly Inbox _inbox;
-    private readonly ScriptInput _input;
+    private readonly InputLines _input;
     private readonly ProgramOutput _output;
     private readonly HostCallBroker _host;
     private readonly RandomSequence _random;
@@ -36,7 +36,7 @@ internal sealed class RuntimeExecutor
         Journal log,
         OutputGate gate,
         Inbox inbox,
-        ScriptInput input,
+        InputLines input,
         ProgramOutput output,
         HostCallBroker host,
         ProgramSnapshot snapshot
@@ -124,7 +124,7 @@ internal sealed class RuntimeExecutor
         || (_host.Pending is not null && !_host.IsSleeping)
         || _host.Operations.IsCallingHost;
 
-    /// <summary>Not 0 while a script waits for a line; different for each wait.</summary>
+    /// <summary>Not 0 while a one-shot program waits for a line; different for each wait.</summary>
     public long InputRequest => IsInRun && IsWaitingForLine ? _log.Progress.Steps + 1 : 0;
 
     /// <summary>The call that is running and how many are queued; null if none is.</summary>
@@ -172,7 +172,9 @@ internal sealed class RuntimeExecutor
     public long? LoopDeadline =>
         IsBetweenCalls && Loop?.NextTimer is { } due && due > _log.Clock.TimerTime ? due : null;
 
-    /// <summary>Whether a service is between calls and steps, or a script waits for a line or sleeps.</summary>
+    /// <summary>
+    /// Whether a service is between calls and steps, or a one-shot program waits for a line or sleeps.
+    /// </summary>
     public bool CanUpgrade =>
         IsInRun
         && !Service.IsEnding
@@ -192,7 +194,7 @@ internal sealed class RuntimeExecutor
 
     private ProgramKind Kind => _context.Template.ProgramKind;
 
-    /// <summary>A script runs its loop itself.</summary>
+    /// <summary>A one-shot program runs its loop itself.</summary>
     private ProgramLoop? Loop => Kind == ProgramKind.Service ? Current!.Loop : null;
 
     private bool IsInRun => Current is not null && RunExit is null;
@@ -240,14 +242,14 @@ internal sealed class RuntimeExecutor
             fuel -= request.Kind == HostRequestKind.Function ? StepFuel : 1;
             return TryReply(current, request, ref fuel);
         }
-        bool isBoundedScript = Kind == ProgramKind.Script && Limits.BoundsScripts;
-        if (isBoundedScript && current.CallFuelLeft <= 0)
+        bool isBoundedOneShot = Kind == ProgramKind.OneShot && Limits.BoundsOneShots;
+        if (isBoundedOneShot && current.CallFuelLeft <= 0)
         {
             current.Machine.EndAtFuelLimit();
             return true;
         }
         long slice =
-            Kind == ProgramKind.Service || isBoundedScript ? Math.Clamp(Service.FuelLeft(current), 1, fuel) : fuel;
+            Kind == ProgramKind.Service || isBoundedOneShot ? Math.Clamp(Service.FuelLeft(current), 1, fuel) : fuel;
         fuel -= Math.Max(1, engine.Run(current.Machine, slice, _output.Printed).FuelUsed);
         if (_output.Printed.Count > 0)
             _output.LiveTraceParent =
@@ -276,7 +278,7 @@ internal sealed class RuntimeExecutor
     /// </summary>
     public void Replace(Machine machine, long hostCalls, long randomNumbers)
     {
-        Invariant.Require(CanUpgrade, "A machine is replaced only between calls, or while a script waits.");
+        Invariant.Require(CanUpgrade, "A machine is replaced only between calls, or while it waits.");
         RuntimeMachine old = Current!;
         // A history's positions are amounts of fuel, and the states before and after the upgrade need different ones.
         var state = new MachineState
@@ -412,13 +414,13 @@ internal sealed class RuntimeExecutor
         _host.Operations.Undo(0);
         if (!isAbrupt)
             _log.Step(BitConverter.GetBytes(Current!.Machine.State.Code), Fuel);
-        if (exit.Status == (int)ProgramStatus.Failed && Kind == ProgramKind.Script)
+        if (exit.Status == (int)ProgramStatus.Failed && Kind == ProgramKind.OneShot)
             Failures.ReportCrash(Current!.Machine, new LimitFailure(Limits, _context.Id.Tenant));
-        // The timers of a script that completes still fire, and so do a prompt's.
+        // The timers of a one-shot program that completes still fire, and so do a prompt's.
         bool keepsTimers =
             Kind == ProgramKind.Interactive
                 ? !_isClosed
-                : Kind == ProgramKind.Script && exit is { Status: (int)ProgramStatus.Completed, RestartDue: 0 };
+                : Kind == ProgramKind.OneShot && exit is { Status: (int)ProgramStatus.Completed, RestartDue: 0 };
         while (!keepsTimers && _host.Schedule.NextTimer is { } timer)
             _inbox.Complete(_host.Schedule.RemoveTimer(timer.Number)!.Call, EndedResult(), exit.At);
         _inbox.DropParked(_ => true);
@@ -432,7 +434,7 @@ internal sealed class RuntimeExecutor
             EmitExit();
     }
 
-    /// <summary>Starts the next run of a script, or an instance whose name is free.</summary>
+    /// <summary>Starts the next run of a one-shot program, or an instance whose name is free.</summary>
     /// <remarks>
     /// The instance keeps what it knows about its callers. So a request that its predecessor has accepted is recognized
     /// when it is repeated, gets its original result, and does not run again.

@@ -118,7 +118,7 @@ internal sealed class RuntimeMachine
     {
         Template template = context.Template;
         VerifiedImage image = context.Image!;
-        bool isEndless = context.IsDurable && template.ProgramKind == ProgramKind.Script;
+        bool isEndless = context.IsDurable && template.ProgramKind == ProgramKind.OneShot;
         var machineLimits = new Vm.Isa.Limits
         {
             HeapBytes = limits.HeapBytes,
@@ -202,10 +202,10 @@ internal sealed class RuntimeMachine
     /// </summary>
     public void RenewFuel() => _callBegan = Machine.FuelUsed;
 
-    /// <summary>Renews the fuel of a script, which has the fuel of a call between two waits.</summary>
+    /// <summary>Renews the fuel of a one-shot program, which has the fuel of a call between two waits.</summary>
     public void EndWait(ProgramKind kind)
     {
-        if (kind == ProgramKind.Script)
+        if (kind == ProgramKind.OneShot)
             RenewFuel();
     }
 

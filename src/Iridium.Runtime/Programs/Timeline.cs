@@ -143,8 +143,8 @@ internal sealed class Timeline(
         if (_marks[index] is { } known)
             return known;
         HistorySegment? next = segments.ElementAtOrDefault(index + 1);
-        // Without entries there is nothing to find, and a script would compute its way through everything that was
-        // pruned.
+        // Without entries there is nothing to find, and a one-shot program would compute its way through everything
+        // that was pruned.
         if (next is not null && segments[index].Entries.Count == 0)
             return _marks[index] = [];
         // An upgrade takes one position, so that a call which has waited for it starts in the next segment.

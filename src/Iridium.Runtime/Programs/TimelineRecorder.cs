@@ -196,7 +196,7 @@ internal sealed class TimelineRecorder : IRuntimeObserver
 
     public void RunEnded(RunExit exit)
     {
-        if (_segment.Context.Template.ProgramKind != ProgramKind.Script)
+        if (_segment.Context.Template.ProgramKind != ProgramKind.OneShot)
             return;
         string message =
             Machine.State.Stop == Stop.Raised

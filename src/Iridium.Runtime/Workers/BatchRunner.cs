@@ -44,7 +44,7 @@ internal sealed class BatchRunner(ProgramRuntime runtime, ImageCache images, IEn
             return BatchReceipt.Ended;
         SourceLocation? place = ReadsStatus(batch) ? WaitingPlace.Of(runtime, runtime.Tasks) : null;
         ProgramStatus status = WaitingPlace.StatusOf(runtime.Execution.Status, place);
-        // A script need never block, so it is checked while it computes.
+        // A one-shot program need never block, so it is checked while it computes.
         bool isServing = runtime.Context.IsService && !runtime.IsBlocked;
         // An activation repeats the host calls that a program waits for, and it is running until they are pending
         // again.

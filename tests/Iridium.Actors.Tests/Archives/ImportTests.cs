@@ -387,7 +387,7 @@ public sealed class ImportTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(ProgramKind.Script, "counter", "is not a service")]
+    [InlineData(ProgramKind.OneShot, "counter", "is not a service")]
     [InlineData(ProgramKind.Service, "counter/eve", "with the code of a started module")]
     [InlineData(ProgramKind.Service, "eve", "'counter' exists already")]
     public async Task A_started_module_is_no_way_into_an_existing_deployment(

@@ -202,7 +202,7 @@ public sealed class ProgramHistoryTests
 
     private ProgramHistory RunScript(string source)
     {
-        DrivenProgram program = Observe(source, ProgramKind.Script);
+        DrivenProgram program = Observe(source, ProgramKind.OneShot);
         foreach (string line in new[] { "3", "4", "5", "" })
             _driver.Submit("program", new WriteLine(line));
         return Finish(program);

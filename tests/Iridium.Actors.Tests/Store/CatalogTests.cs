@@ -103,7 +103,7 @@ public sealed class CatalogTests : StoreTest
     public async Task Ended_programs_are_deleted_unless_they_have_timers_or_an_owner()
     {
         ProgramRecord script = NewProgram("job", Completed, await DeployAsync("job"));
-        await CreateAsync(script with { Origin = script.Origin with { Kind = ProgramKind.Script } });
+        await CreateAsync(script with { Origin = script.Origin with { Kind = ProgramKind.OneShot } });
         await CreateAsync("timer", Completed with { WakeAt = Now.AddDays(30) });
         await CreateAsync("owned", Completed with { Owner = 1 });
         await CreateAsync("recent", Completed with { EndedAt = Now.AddDays(2) });

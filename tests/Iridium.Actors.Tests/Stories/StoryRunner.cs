@@ -150,7 +150,7 @@ internal sealed partial class StoryRunner
             case "deploy" or "spawn":
                 return Deploy(
                     words[1],
-                    words[0] == "spawn" ? ProgramKind.Script : ProgramKind.Service,
+                    words[0] == "spawn" ? ProgramKind.OneShot : ProgramKind.Service,
                     forces: words[2] == "--force"
                 );
             case "rollback":
@@ -310,7 +310,7 @@ internal sealed partial class StoryRunner
         _current = target;
         foreach (DrivenProgram program in programs)
             program.Deploy(target);
-        if (kind == ProgramKind.Script && programs.Length == 0)
+        if (kind == ProgramKind.OneShot && programs.Length == 0)
             Create(Name, target);
         return (true, "");
     }

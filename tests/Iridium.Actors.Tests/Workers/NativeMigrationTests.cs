@@ -72,7 +72,7 @@ public sealed class NativeMigrationTests : IDisposable
     private async Task<Outcome> RunAsync(byte[] bytes, int sliceFuel, Worker[] workers)
     {
         var image = Blob.Of(bytes);
-        var template = Template.For(new ImageCache().Verify(image), image.Hash, "script.py", ProgramKind.Script);
+        var template = Template.For(new ImageCache().Verify(image), image.Hash, "script.py", ProgramKind.OneShot);
         var limits = new RecordedLimits
         {
             HeapBytes = RuntimeOptions.DefaultHeapBytes,

@@ -235,9 +235,10 @@ internal sealed class Deletions(SqlDatabase database)
         foreach (long tenant in programs.Select(program => program.Tenant).Distinct())
             RunTable.Detach(transaction, tenant, instances);
 
-        // A script has a deployment of its own, under its own name. An import that fails removes only its own versions.
+        // A one-shot program has a deployment of its own, under its own name. An import that fails removes only its own
+        // versions.
         List<LockedProgram> scripts = programs.FindAll(program =>
-            program.Record is { Origin.Kind: ProgramKind.Script, IsStaged: false }
+            program.Record is { Origin.Kind: ProgramKind.OneShot, IsStaged: false }
             && program.Record.Origin.Deployment == program.Record.Id.Name
         );
         foreach (LockedProgram script in scripts)

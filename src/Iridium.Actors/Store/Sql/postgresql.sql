@@ -275,7 +275,7 @@ CREATE TABLE iridium_origin (
     deleted_by BIGINT,                      -- The job that removes its programs, which are hidden until then.
     PRIMARY KEY (tenant, id),
     UNIQUE (tenant, deployment, version, template, image, kind),
-    CHECK (kind IN ('script', 'service', 'interactive')),
+    CHECK (kind IN ('one_shot', 'service', 'interactive')),
     CHECK ((deployment IS NULL) = (deleted_by IS NOT NULL))
 );
 -- Whether a program's history can refer to a blob.

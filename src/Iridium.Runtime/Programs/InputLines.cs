@@ -2,15 +2,15 @@ using System.IO.Hashing;
 
 namespace Iridium.Runtime.Programs;
 
-/// <summary>The lines that a script has accepted and not read yet.</summary>
-internal sealed class ScriptInput
+/// <summary>The lines that a one-shot program has accepted and not read yet.</summary>
+internal sealed class InputLines
 {
     /// <summary>Unread lines are in every snapshot, and are bounded like the queue of calls.</summary>
     private const int MaxBytes = 16 << 20;
 
     private readonly Queue<(string Text, long Id)> _lines = [];
 
-    public ScriptInput(ProgramSnapshot snapshot, bool isClosed)
+    public InputLines(ProgramSnapshot snapshot, bool isClosed)
     {
         foreach ((string text, long id) in snapshot.Lines.Zip(snapshot.LineIds))
             Enqueue(text, id);
