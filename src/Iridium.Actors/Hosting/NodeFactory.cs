@@ -56,7 +56,10 @@ internal sealed class NodeFactory(ClientContext clients, ILogger logger, IServic
     public void Start(ActorSystem system)
     {
         RequireConfinement();
-        var membership = new ClusterMembership(system, _options.Node, clients.Host.Names);
+        var membership = new ClusterMembership(system, _options.Node, clients.Host.Names)
+        {
+            Events = clients.Node.Events,
+        };
         var cluster = new ClusterBinding(
             membership,
             new AkkaClusterNetwork(system, membership, Routes.NodeActorName),

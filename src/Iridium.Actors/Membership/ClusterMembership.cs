@@ -68,7 +68,7 @@ internal sealed class ClusterMembership
     /// <summary>Why a node that looks for its cluster has not joined it; null if no reason is known.</summary>
     public string? JoinProblem { get; set; }
 
-    internal NodeEvents Events { get; } = new();
+    internal NodeEvents Events { get; init; } = new();
 
     public static ActorPath GuardianAt(Address address) => new RootActorPath(address) / "user" / GuardianName;
 

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Iridium.Actors.Membership;
 
 namespace Iridium.Actors.Node;
 
@@ -14,6 +15,9 @@ internal sealed class NodeAccessor(IridiumOptions options, NodeEnvironment envir
     );
 
     public NodeEnvironment Environment => environment;
+
+    /// <summary>They exist before the node does, so that an early subscriber misses none.</summary>
+    public NodeEvents Events { get; } = new();
 
     /// <summary>The node; null if it has not started.</summary>
     public NodeServices? Current => _started.Task.IsCompletedSuccessfully ? _started.Task.Result : null;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Iridium.Actors.Membership;
 using Iridium.Actors.Node;
@@ -108,8 +107,7 @@ internal sealed class IridiumCluster(ClientContext context) : IIridiumCluster
     /// </summary>
     /// <param name="cancellationToken">Ends the subscription.</param>
     public IAsyncEnumerable<NodeEvent> SubscribeAsync(CancellationToken cancellationToken = default) =>
-        context.Node.Current?.Membership.Events.SubscribeAsync(cancellationToken)
-        ?? SubscribeWhenStartedAsync(cancellationToken);
+        context.Node.Events.SubscribeAsync(cancellationToken);
 
     /// <summary>
     /// Forms a cluster of one. If a running cluster uses this node's store, the node joins that cluster instead.
@@ -187,17 +185,6 @@ internal sealed class IridiumCluster(ClientContext context) : IIridiumCluster
         var parsed = HostContract.Parse(contract);
         (NodeServices node, _) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         return await new ContractCheck(context, node, parsed).RunAsync(cancellationToken).ConfigureAwait(false);
-    }
-
-    private async IAsyncEnumerable<NodeEvent> SubscribeWhenStartedAsync(
-        [EnumeratorCancellation] CancellationToken cancellationToken
-    )
-    {
-        NodeServices node = await context.Node.Started.WaitAsync(cancellationToken).ConfigureAwait(false);
-        await foreach (
-            NodeEvent happened in node.Membership.Events.SubscribeAsync(cancellationToken).ConfigureAwait(false)
-        )
-            yield return happened;
     }
 
     /// <summary>

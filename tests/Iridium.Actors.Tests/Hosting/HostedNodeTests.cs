@@ -68,6 +68,20 @@ public sealed class HostedNodeTests
     }
 
     [Fact]
+    public async Task A_subscription_from_before_the_start_has_the_events_that_precede_its_enumeration()
+    {
+        using IHost host = Build(_ => { }, akka => akka.WithIridium().WithRemoting("127.0.0.1", 0).WithClustering());
+        var cluster = host.Services.GetRequiredService<IridiumCluster>();
+        IAsyncEnumerable<NodeEvent> events = cluster.SubscribeAsync();
+
+        await host.StartAsync();
+        await cluster.StartClusterAsync();
+        await host.Services.GetRequiredService<ActorSystem>().Terminate();
+
+        Assert.NotEmpty(await events.OfType<MemberChanged>().ToListAsync());
+    }
+
+    [Fact]
     public async Task An_invalid_option_stops_the_host_from_starting() =>
         Assert.Contains(
             "IridiumOptions.Vm.Output.Rate is 0",
@@ -83,6 +97,13 @@ public sealed class HostedNodeTests
         Action<AkkaConfigurationBuilder> configure
     )
     {
+        IHost host = Build(options, configure);
+        await host.StartAsync();
+        return host;
+    }
+
+    private static IHost Build(Action<IridiumOptions> options, Action<AkkaConfigurationBuilder> configure)
+    {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Services.AddIridium(options);
         builder.Services.AddAkka("shop", akka =>
@@ -96,9 +117,7 @@ public sealed class HostedNodeTests
             configure(akka);
             akka.WithActors((system, _) => system.ActorOf(Props.Create(() => new Counter()), "counter"));
         });
-        IHost host = builder.Build();
-        await host.StartAsync();
-        return host;
+        return builder.Build();
     }
 
     public sealed record Sell(string Article, int Number);
