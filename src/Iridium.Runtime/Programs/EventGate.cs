@@ -142,7 +142,7 @@ internal sealed class EventGate(
     /// </remarks>
     public bool IsStartingSerial(RuntimeMachine machine)
     {
-        if (!_isInformed || _isOwn || !inbox.SerialCalls.Any())
+        if (_isOwn || !inbox.SerialCalls.Any())
             return false;
         Call? adopted = machine is { IsRunning: true, Step: LoopStep.Adopt }
             ? inbox.FindTask(machine.Calls!.StepArgument)

@@ -92,10 +92,15 @@ internal sealed class RetryReplay(
             _withdrawn.Add(withdrawal.CallWithdrawn.Key);
             copy.Repeat(withdrawal);
         }
+        // The copy has no inbox. Only the recorded lag keeps a timer that was overdue after a pause behind its events.
+        ProgramClock clock = copy.Journal.Clock;
+        Func<DateTimeOffset?>? liveLimit = clock.FindTimerLimit;
+        clock.FindTimerLimit = null;
         Continue(ReadsAt(reads));
         for (_position = 0; _position < attempt.Items.Count && _refusal is null; _position++)
             Apply(attempt.Items[_position]);
         Continue(long.MaxValue);
+        clock.FindTimerLimit = liveLimit;
         for (int waits = 0; waits < MaxExtraWaits && !IsPaused && !OwesNothing && _new.Count == 0; waits++)
         {
             if (copy.NextWakeUp is not { } due || due > now)

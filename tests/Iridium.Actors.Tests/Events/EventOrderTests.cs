@@ -283,6 +283,82 @@ public sealed class EventOrderTests : EventTest
         await NotesAsync("thanks");
     }
 
+    [Theory]
+    [InlineData("send(ring, after=3600)", "def")]
+    [InlineData("send(ring, after=3600)", "async def")]
+    [InlineData("send(instance('app', 'other').ring, after=3600)", "def")]
+    [InlineData("asyncio.get_running_loop().call_later(3600, ring)", "def")]
+    [InlineData("asyncio.get_running_loop().call_later(3600, ring)", "async def")]
+    public async Task A_failed_event_that_is_resumed_still_precedes_the_timers_that_it_has_held(
+        string timer,
+        string def
+    )
+    {
+        FakeTimeProvider time = await RestartWithClockAsync();
+        ProgramHandle app = await DeployAsync("app", SourceWith("1 / 0"));
+        await PublishAsync("set");
+        await RunsAsync(RunStatus.Succeeded, 1);
+        await PublishDuringPauseAsync("pay", time, count: 2);
+        await RunsAsync(RunStatus.Failed, 1);
+        await NotesAsync("check", "book");
+        await ForceAsync(SourceWith("pass"));
+
+        await app.RetryAsync();
+
+        await NotesAsync("paid", "check", "book", "paid", "ring");
+
+        string SourceWith(string step) =>
+            $"""
+                import time
+                def ring(): note('ring')
+                @on('set', per='subject')
+                async def arm(event): {timer}
+                @on('pay'{Serial})
+                {def} pay(event):
+                    note('check')
+                    time.time()
+                    note('book')
+                    {step}
+                    note('paid')
+                """;
+    }
+
+    [Fact]
+    public async Task A_retry_does_not_let_a_timeout_pass_the_payment_that_came_during_a_pause()
+    {
+        FakeTimeProvider time = await RestartWithClockAsync();
+        ProgramHandle app = await DeployAsync("app", SourceWith("1 / 0"));
+        await PublishAsync("set");
+        await RunsAsync(RunStatus.Waiting, 1);
+        await PublishDuringPauseAsync("pay", time, count: 2);
+        await RunsAsync(RunStatus.Failed, 1);
+        await NotesAsync("thanks");
+        await ForceAsync(SourceWith("note('booked')"));
+
+        await app.RetryAsync();
+
+        await NotesAsync("booked");
+
+        static string SourceWith(string step) =>
+            $"""
+                from iridium import until
+                parts = 0
+                @on('set', per='subject')
+                async def chase(event):
+                    try:
+                        async with asyncio.timeout(3600):
+                            await until(lambda: parts == 2)
+                    except TimeoutError:
+                        return note('reminder')
+                    note('thanks')
+                    {step}
+                @on('pay', per='subject')
+                def pay(event):
+                    global parts
+                    parts += 1
+                """;
+    }
+
     [Fact]
     public async Task An_overdue_message_waits_while_an_earlier_event_queues_for_a_rate_limit()
     {
