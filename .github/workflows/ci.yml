@@ -10,6 +10,9 @@ on:
         description: The script in .ci that runs on Linux.
         type: string
         default: run
+      jobs:
+        description: A JSON array of the script's arguments, each of which gets a machine.
+        type: string
 
 permissions:
   contents: read
@@ -28,7 +31,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        job: ${{ fromJSON(inputs.script == 'nightly' && '[""]' || '["core", "suites", "stories", "browser", "checks"]') }}
+        job: ${{ fromJSON(inputs.jobs || '["core", "suites", "stories", "browser", "checks"]') }}
     runs-on: ubuntu-latest
     timeout-minutes: ${{ inputs.script == 'nightly' && 180 || 40 }}
     # The checks need Debian's packages, and a privileged root for network namespaces. Without an init process, nothing
@@ -50,7 +53,7 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: .ci/"$SCRIPT" ${JOB:+"$JOB"}
+      - run: .ci/"$SCRIPT" "$JOB"
         env:
           JOB: ${{ matrix.job }}
           SCRIPT: ${{ inputs.script || 'run' }}
