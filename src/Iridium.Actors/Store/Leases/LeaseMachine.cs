@@ -126,7 +126,9 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
 
     private bool IsRivalLasting => IsRivalAlive && host.Now - _rival!.Value.Since > settings.Timing.LeaseDuration;
 
-    private bool HasRivalCluster => _rival is not null && host.View.IsMember;
+    /// <remarks>A standby that joins the rival's cluster learns that before its next attempt to get a lease.</remarks>
+    private bool HasRivalCluster =>
+        _rival is var (rival, _) && host.View.IsMember && host.View.Find(rival.Member) is null;
 
     private bool WantsLease
     {
@@ -538,7 +540,7 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
             IsDemanded = _isDemanded,
             IsStandalone = IsStandalone,
             Problem = Mismatch ?? _problem ?? silence,
-            IsProblemLasting = Mismatch is not null || (HasRivalCluster && IsRivalLasting),
+            IsProblemLasting = Mismatch is not null || (_problem is not null && HasRivalCluster && IsRivalLasting),
             IsStandby = _isStandby && !_isDraining,
             WriteProblem = _writeProblem,
             Nodes = _table.Nodes,
