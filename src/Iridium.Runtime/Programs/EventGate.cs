@@ -66,12 +66,15 @@ internal sealed class EventGate(
     /// </remarks>
     public DateTimeOffset? TimerLimit =>
         HoldsTimers ? DateTimeOffset.UnixEpoch
-        : _next is not { } next || _isOwn || !context.Template.HasSubjectHandlers ? null
+        : _next is not { } next || !TakesSubjectEvents ? null
         : IsBehindSerial(next) && !HasOtherHandlers(next.Mark) ? null
         : next.PublishedAt;
 
     /// <summary>Whether the instance exists for one event, and that is done with.</summary>
     private bool IsFinished => _isInformed && _isOwn && _state.HasStarted && !IsHeld && !inbox.SerialCalls.Any();
+
+    /// <remarks>An instance that stays behind gets its subject's events even if its own handlers are plain.</remarks>
+    private bool TakesSubjectEvents => !_isOwn && (context.Template.HasSubjectHandlers || _state.HasStarted);
 
     private bool UsesEvents => context.Template.StoredHandlers is not null;
 

@@ -360,6 +360,32 @@ public sealed class EventOrderTests : EventTest
     }
 
     [Fact]
+    public async Task A_timer_waits_for_an_event_in_an_instance_that_stays_on_a_version_with_plain_handlers()
+    {
+        FakeTimeProvider time = await RestartWithClockAsync();
+        ProgramHandle app = await DeployAsync("app", SourceWith(form: ""));
+        await app.Call("start");
+        await ForceAsync($"{SourceWith(Serial)}from iridium import upgrading\nassert not upgrading()");
+        await PublishAsync("set");
+        await Until(() => Runs("succeeded") == 1);
+
+        await PublishDuringPauseAsync("pay", time, count: 3);
+
+        await NotesAsync("paid", "paid", "paid", "ring");
+
+        static string SourceWith(string form) =>
+            $"""
+                def start(): pass
+                def ring(): note('ring')
+                @on('set'{form})
+                def arm(event): send(ring, after=3600)
+                @on('pay'{form})
+                def pay(event): note('paid')
+
+                """;
+    }
+
+    [Fact]
     public async Task An_overdue_message_waits_while_an_earlier_event_queues_for_a_rate_limit()
     {
         FakeTimeProvider time = await RestartWithClockAsync();
