@@ -16,7 +16,7 @@ internal sealed class NodeAccessor(IridiumOptions options, NodeEnvironment envir
 
     public NodeEnvironment Environment => environment;
 
-    /// <summary>They exist before the node does, so that an early subscriber misses none.</summary>
+    /// <summary>The node's events. A subscription can begin before the node has started.</summary>
     public NodeEvents Events { get; } = new();
 
     /// <summary>The node; null if it has not started.</summary>
