@@ -89,6 +89,26 @@ public sealed class RedeliveryTests : EventTest
         await RunsAsync(RunStatus.Failed, 1);
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_serial_run_that_starts_anew_follows_a_missed_event_beside_another_failure(bool isQueued)
+    {
+        const string Broken = "def broken(): 1 / 0\n";
+        await PublishAllAsync("1");
+        await DeployAsync("app", Broken + Handler("copy", PerSubject + ", serial=True", "1 / 0"));
+        await Client.GetProgram("app", "a").SendAsync("broken", []);
+        await RunsAsync(RunStatus.Failed, 1);
+        await PublishAllAsync("2");
+        await RunsAsync(RunStatus.Failed, 2);
+        await DeployAsync("app", Broken + Handler("copy", PerSubject + ", serial=True"));
+        if (isQueued)
+            await RedeliverAsync(All);
+
+        await RedeliverAsync(All with { Again = true });
+        await Client.GetProgram("app", "a").DismissFailuresAsync();
+
+        await NotesAsync("1", "2");
+    }
+
     [Fact]
     public async Task The_failed_events_of_a_program_are_sent_again_from_the_oldest()
     {

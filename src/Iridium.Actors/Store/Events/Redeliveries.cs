@@ -216,6 +216,7 @@ internal sealed class Redeliveries(SqlDatabase database)
             Key = row.Long("key"),
             Instance = row.LongOrNull("instance"),
             PrecedesWaiting = row.Bool("precedes_waiting"),
+            FollowsWaiting = row.Bool("has_waiting") && !row.Bool("precedes_waiting"),
             OpenFailures = row.LongOrNull("open_failures") ?? 0,
         };
     }
@@ -244,12 +245,15 @@ internal sealed class Redeliveries(SqlDatabase database)
         if (found.Rows is not [var subscriber])
             throw new ProgramSuspendedException($"The deployment '{scope.Deployment}' has been disabled or deleted.");
         long[] numbers = [.. page.Select(logged => logged.Number)];
+        SqlText waiting = $"""
+            SELECT 1 FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
+            WHERE n.tenant = r.tenant AND n.target = r.program AND n.kind = 'event'
+            """;
         List<(long Event, PastRun Run)> rows = await transaction.QueryAsync(
             $"""
             SELECT event, number, program, handler, status, key, instance, cause, outcome,
-                (status = 'failed' AND EXISTS (SELECT 1 FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
-                    WHERE n.tenant = r.tenant AND n.target = r.program AND n.kind = 'event' AND n.event >= r.event))
-                AS precedes_waiting,
+                (status = 'failed' AND EXISTS ({waiting} AND n.event >= r.event)) AS precedes_waiting,
+                (status = 'failed' AND EXISTS ({waiting})) AS has_waiting,
                 CASE WHEN status = 'failed' THEN (SELECT p.unobserved_failures - p.dismissed_failures
                     FROM iridium_program p WHERE p.instance = r.instance AND p.ended_at IS NULL) END AS open_failures
             FROM iridium_run r {Db.Index("iridium_run_event")}
@@ -274,17 +278,7 @@ internal sealed class Redeliveries(SqlDatabase database)
                 Routing = subscriber.Routing,
             }
         );
-        ILookup<long?, PastRun> closed = page.SelectMany(logged => logged.Deliveries)
-            .Select(delivery => delivery.Replaced!)
-            .Where(run => run is { Status: RunStatus.Failed })
-            .ToLookup(run => run.Instance);
-        return page.ConvertAll(logged => logged with { Deliveries = Array.ConvertAll(logged.Deliveries, Complete) });
-
-        Redelivery Complete(Redelivery delivery) =>
-            delivery with
-            {
-                LeavesFailures = delivery.Replaced is { } run && run.OpenFailures > closed[run.Instance].Count(),
-            };
+        return RedeliveryRules.MarkPassing(page);
 
         EventRoute[] Route(StoredEvent logged) =>
             scope.FormerPatterns.Any(pattern => EventNames.Matches(pattern, logged.Type))

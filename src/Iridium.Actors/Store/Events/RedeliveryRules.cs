@@ -13,6 +13,9 @@ internal sealed record PastRun(long Number, string Program, string Handler, RunS
     /// <summary>Whether it has failed, and later events wait for its instance.</summary>
     public bool PrecedesWaiting { get; init; }
 
+    /// <summary>Whether it has failed, and only earlier events wait for its instance.</summary>
+    public bool FollowsWaiting { get; init; }
+
     /// <summary>If it has failed and its instance has not ended, how many open failures that has.</summary>
     public long OpenFailures { get; init; }
 }
@@ -21,15 +24,11 @@ internal sealed record PastRun(long Number, string Program, string Handler, RunS
 /// <param name="Replaced">The run whose place it takes; null if the deployment has missed the event.</param>
 internal sealed record Redelivery(EventRoute Route, PastRun? Replaced)
 {
-    /// <summary>Whether its instance has failures that stay open. Its events would then stay held.</summary>
-    public bool LeavesFailures { get; init; }
+    /// <summary>Whether it must pass a failure or the events that it holds, which a row in the inbox cannot.</summary>
+    public bool PassesInbox { get; init; }
 
     /// <summary>Whether it closes a failure that can hold timers. Those must still wait for the event.</summary>
     public bool KeepsTime => !Route.IsPlain && Replaced is { OpenFailures: > 0 };
-
-    /// <summary>Whether it must pass a failure or the events that it holds, which a row in the inbox cannot.</summary>
-    public bool PassesInbox =>
-        Route is { IsSerial: true, IsPlain: false } && (LeavesFailures || Replaced is { PrecedesWaiting: true });
 }
 
 /// <summary>Decides which handlers get a logged event. It is pure.</summary>
@@ -57,6 +56,37 @@ internal static class RedeliveryRules
             where EventNames.Matches(one.Pattern, runs[0].EventType)
             select one.Function;
         return subscribed.Except(runs.Select(run => run.Function)).ToArray() is [var only] ? only : null;
+    }
+
+    /// <summary>Marks the deliveries that pass the inbox, in a page that is in the log's order.</summary>
+    /// <remarks>
+    /// A failed serial event stays ahead of the events that it holds. It also passes the failures that stay open, which
+    /// would hold it. But it waits for those to be closed if it would otherwise overtake an earlier event.
+    /// </remarks>
+    public static List<ExaminedEvent> MarkPassing(List<ExaminedEvent> page)
+    {
+        ILookup<long?, PastRun> closed = page.SelectMany(logged => logged.Deliveries)
+            .Select(delivery => delivery.Replaced!)
+            .Where(run => run is { Status: RunStatus.Failed })
+            .ToLookup(run => run.Instance);
+        HashSet<string> queuedTargets = [];
+        List<ExaminedEvent> marked = [];
+        foreach (ExaminedEvent logged in page)
+        {
+            Redelivery[] deliveries = [.. logged.Deliveries.Select(one => one with { PassesInbox = Passes(one) })];
+            queuedTargets.UnionWith(deliveries.Where(one => !one.PassesInbox).Select(one => one.Route.Target));
+            marked.Add(logged with { Deliveries = deliveries });
+        }
+        return marked;
+
+        bool Passes(Redelivery delivery)
+        {
+            if (delivery is not { Route: { IsSerial: true, IsPlain: false }, Replaced: { } run })
+                return false;
+            bool leavesFailures = run.OpenFailures > closed[run.Instance].Count();
+            bool followsEarlier = run.FollowsWaiting || queuedTargets.Contains(delivery.Route.Target);
+            return run.PrecedesWaiting || (leavesFailures && !followsEarlier);
+        }
     }
 
     /// <param name="wanted">The handlers that would get a new event.</param>
