@@ -53,6 +53,7 @@ internal sealed class StepChannel(
             LatestDeletion = host.LatestDeletion,
             ClosedFailures = row.ClosedFailures,
             HeldVersion = row.State.HeldVersion,
+            IsOfferedEvents = activation.Upgrade is { Target.Template.HasSubjectHandlers: true },
             NextEvent = inputs.TakeNextEvent(),
         };
 

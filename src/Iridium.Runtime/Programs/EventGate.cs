@@ -50,6 +50,9 @@ internal sealed class EventGate(
     /// <summary>The program is not upgraded to this version, because it has rejected it or was restored.</summary>
     public int HeldVersion { get; set; }
 
+    /// <summary>Whether the latest version that the program has been offered has handlers for subjects.</summary>
+    public bool IsOfferedEvents { get; set; }
+
     /// <summary>
     /// An event that the program takes by itself, ahead of the calls that it has accepted since a Unix millisecond. It
     /// stays in the store until then, because any call before it can end the instance.
@@ -73,8 +76,11 @@ internal sealed class EventGate(
     /// <summary>Whether the instance exists for one event, and that is done with.</summary>
     private bool IsFinished => _isInformed && _isOwn && _state.HasStarted && !IsHeld && !inbox.SerialCalls.Any();
 
-    /// <remarks>An instance that stays behind gets its subject's events even if its own handlers are plain.</remarks>
-    private bool TakesSubjectEvents => !_isOwn && (context.Template.HasSubjectHandlers || _state.HasStarted);
+    /// <remarks>
+    /// Events are routed by the deployment's version. So an instance that is behind gets its subject's events even if
+    /// its own handlers are plain, or if it has none.
+    /// </remarks>
+    private bool TakesSubjectEvents => !_isOwn && (UsesEvents || IsOfferedEvents || _state.HasStarted);
 
     private bool UsesEvents => context.Template.StoredHandlers is not null;
 

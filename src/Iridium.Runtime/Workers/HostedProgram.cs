@@ -156,6 +156,7 @@ internal sealed class HostedProgram
         _newLimits = null;
         _runtime.Host.Events.CloseFailures(step.ClosedFailures);
         _runtime.Host.Events.HeldVersion = step.HeldVersion;
+        _runtime.Host.Events.IsOfferedEvents = step.IsOfferedEvents;
     }
 
     private void Apply(StepInput input, DateTimeOffset now)

@@ -38,6 +38,9 @@ internal sealed record Step(long Program, DateTimeOffset Now) : WorkerRequest
     /// <inheritdoc cref="EventGate.HeldVersion"/>
     public int HeldVersion { get; init; }
 
+    /// <inheritdoc cref="EventGate.IsOfferedEvents"/>
+    public bool IsOfferedEvents { get; init; }
+
     /// <summary>What the node has found in the program's inbox since the previous step; otherwise null.</summary>
     public NextEvent? NextEvent { get; init; }
 

@@ -385,6 +385,28 @@ public sealed class EventOrderTests : EventTest
                 """;
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_timer_that_a_call_has_set_waits_for_the_first_events_of_an_instance_that_is_behind(bool stays)
+    {
+        const string Timer = "def ring(): note('ring')\ndef arm(): send(ring, after=3600)\n";
+        FakeTimeProvider time = await RestartWithClockAsync();
+        ProgramHandle app = await DeployAsync("app", Timer + (stays ? HandlerWith(form: "") : ""));
+        await app.Call("arm");
+        await Client.GetDeploymentHandle("app").SetStateAsync(DeploymentState.Paused);
+        await Until(app, now => now.Node is null);
+        string rejection = stays ? "from iridium import upgrading\nassert not upgrading()" : "";
+        await ForceAsync(Timer + HandlerWith(Serial) + rejection);
+        for (int count = 0; count < 3; count++)
+            await PublishAsync("pay");
+        time.Advance(TimeSpan.FromHours(2));
+
+        await Client.GetDeploymentHandle("app").SetStateAsync(DeploymentState.Active);
+
+        await NotesAsync("paid", "paid", "paid", "ring");
+
+        static string HandlerWith(string form) => $"@on('pay'{form})\ndef pay(event): note('paid')\n";
+    }
+
     [Fact]
     public async Task An_overdue_message_waits_while_an_earlier_event_queues_for_a_rate_limit()
     {
