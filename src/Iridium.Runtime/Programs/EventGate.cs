@@ -44,7 +44,7 @@ internal sealed class EventGate(
     /// <summary>How many turns have ended since the next event was first turned away.</summary>
     private int _missedTurns;
 
-    /// <summary>Null if the timers wait for no event, as in a copy of the program.</summary>
+    /// <summary>Null if the timers wait for no event, as in most copies of the program.</summary>
     private NextEvent? _next;
 
     /// <summary>The program is not upgraded to this version, because it has rejected it or was restored.</summary>

@@ -103,7 +103,12 @@ internal sealed class RetryReplay(
         clock.FindTimerLimit = liveLimit;
         for (int waits = 0; waits < MaxExtraWaits && !IsPaused && !OwesNothing && _new.Count == 0; waits++)
         {
-            if (copy.NextWakeUp is not { } due || due > now)
+            // A wait that the recorded lag has prolonged is over already.
+            DateTimeOffset? next =
+                copy.CanRun ? copy.Now
+                : copy.AwaitsEvents(now) ? copy.NextWakeUpWithoutTimers
+                : copy.NextWakeUp;
+            if (next is not { } due || due > now)
                 break;
             copy.Tick(due > copy.Now ? due : copy.Now);
             Continue(long.MaxValue);

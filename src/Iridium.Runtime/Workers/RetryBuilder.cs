@@ -121,7 +121,7 @@ internal sealed class RetryBuilder(
         if (record.Kept is { } kept)
             state.Causation.Kept.Add(kept.Clone());
 
-        ProgramRuntime next = CopyRunner.Open(upgraded, state);
+        ProgramRuntime next = OpenCopy(upgraded, state);
         var preview = new RetryPreview(next, Failure, request.Now, copies);
         // The next activation drops output below the stored offset, so no line is printed twice.
         state.OutputEnd -= preview.CountRepeatedOutput(recording.LastOutput(record.LaterOutput));
@@ -229,6 +229,17 @@ internal sealed class RetryBuilder(
             };
     }
 
+    /// <summary>Opens a copy that fires no timer which may be waiting for an event in the present program.</summary>
+    /// <remarks>Only the real program has an inbox, and so can find out whether an earlier event waits.</remarks>
+    private ProgramRuntime OpenCopy(ProgramContext version, ProgramSnapshot state)
+    {
+        ProgramRuntime copy = CopyRunner.Open(version, state);
+        long?[] timers = [Present.Host.NextTimer?.Due, Present.Current.Loop.NextTimer];
+        if (timers.Min() is { } first && first <= Present.Monotonic + DelayOf(Present))
+            copy.Host.Events.Expect(new NextEvent(Present.Journal.Clock.ToWall(Math.Max(0, first - 1))));
+        return copy;
+    }
+
     private ProgramSnapshot ReadPresent()
     {
         Present.OmitsHeap = true;
@@ -245,7 +256,7 @@ internal sealed class RetryBuilder(
             Rehearsal rehearsal = Rehearse(present, NumbersInFlight(present), target, attempt.Turn);
             ProgramContext upgraded = rehearsal.Copy.Context;
             rehearsal.Replay.Verify(upgraded.Template.HostFunctions);
-            ProgramRuntime next = CopyRunner.Open(upgraded, rehearsal.Copy.ForkState());
+            ProgramRuntime next = OpenCopy(upgraded, rehearsal.Copy.ForkState());
             return new RetryPreview(next, Failure, rehearsal.Copy.Now, copies).Result is not { Failure: not 0 };
         }
         catch (RetryRefusal)
@@ -336,7 +347,7 @@ internal sealed class RetryBuilder(
         // A replay applies a cancellation as early as it can, which may be before the start of its call.
         if (Failure is { IsCancelled: true, Call: { } cancelled })
             past.Loop?.Cancellations.Remove(cancelled.Key.ToString());
-        ProgramRuntime copy = CopyRunner.Open(context, past);
+        ProgramRuntime copy = OpenCopy(context, past);
         copy.Journal.LatestDeletion = request.LatestDeletion;
         RetrySummary summary = Summarize(copy, attempt.Steps.Except(attempt.FailedSteps));
 

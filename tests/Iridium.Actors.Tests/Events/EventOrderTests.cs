@@ -324,6 +324,70 @@ public sealed class EventOrderTests : EventTest
     }
 
     [Fact]
+    public async Task A_retry_can_add_a_short_sleep_before_a_step_that_took_longer()
+    {
+        FakeTimeProvider time = await RestartWithClockAsync();
+        ProgramHandle app = await DeployAsync("app", SourceWith("pass", "1 / 0"));
+        await PublishAsync("pay");
+        await NotesAsync("book");
+        await RunsAsync(RunStatus.Waiting, 1);
+        time.Advance(TimeSpan.FromSeconds(2));
+        await app.Call("confirm");
+        await RunsAsync(RunStatus.Failed, 1);
+        await ForceAsync(SourceWith("await asyncio.sleep(0.1)", "note('paid')"));
+
+        await app.RetryAsync();
+
+        await NotesAsync("paid");
+
+        static string SourceWith(string first, string last) =>
+            $"""
+                import time
+                confirmed = []
+                def confirm(): confirmed.append(time.time())
+                @on('pay', per='subject')
+                async def pay(event):
+                    {first}
+                    note('book')
+                    await until(lambda: confirmed)
+                    {last}
+                """;
+    }
+
+    [Theory, InlineData("send(expire, after=3600)"), InlineData("asyncio.get_running_loop().call_later(3600, expire)")]
+    public async Task A_sleep_that_a_retry_adds_does_not_fire_the_timers_that_wait_for_events(string timer)
+    {
+        FakeTimeProvider time = await RestartWithClockAsync();
+        ProgramHandle app = await DeployAsync("app", SourceWith("pass", "1 / 0"));
+        await PublishAsync("set");
+        await RunsAsync(RunStatus.Succeeded, 1);
+        await PublishDuringPauseAsync("pay", time, count: 2);
+        await RunsAsync(RunStatus.Failed, 1);
+        await NotesAsync("book");
+        time.Advance(TimeSpan.FromSeconds(2));
+        await ForceAsync(SourceWith("await asyncio.sleep(1)", "note(f'expired {len(expired)}')"));
+
+        await Assert.ThrowsAsync<RetryRejectedException>(() => app.RetryAsync());
+        await ForceAsync(SourceWith("pass", "note(f'expired {len(expired)}')"));
+        await app.RetryAsync();
+
+        await NotesAsync("expired 0", "book", "expired 0");
+
+        string SourceWith(string first, string last) =>
+            $"""
+                expired = []
+                def expire(): expired.append(True)
+                @on('set', per='subject')
+                async def arm(event): {timer}
+                @on('pay'{Serial})
+                async def pay(event):
+                    {first}
+                    note('book')
+                    {last}
+                """;
+    }
+
+    [Fact]
     public async Task A_retry_does_not_let_a_timeout_pass_the_payment_that_came_during_a_pause()
     {
         FakeTimeProvider time = await RestartWithClockAsync();
