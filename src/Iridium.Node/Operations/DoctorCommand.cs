@@ -180,7 +180,9 @@ internal sealed class DoctorCommand(
             ? "akka.ssl.tcp"
             : "akka.tcp";
         IEnumerable<string> join = settings.Join is { } peer ? [$"{protocol}://{NodeHocon.SystemName}@{peer}"] : [];
-        IEnumerable<string> members = nodes.Where(node => !node.IsStandby).Select(node => node.Address);
+        IEnumerable<string> members = nodes
+            .Where(node => !node.IsStandby && HasPort(node))
+            .Select(node => node.Address);
         foreach (string text in members.Union(config.GetStringList("akka.cluster.seed-nodes", [])).Union(join))
         {
             bool isRegistered = nodes.Any(node => node.Address == text);
@@ -194,6 +196,8 @@ internal sealed class DoctorCommand(
                     $"{address} replies. Only nodes with the system name {address.System} can join it, and the "
                         + $"tool's is {NodeHocon.SystemName}"
                 );
+            else if (!CanConnectBack(address))
+                Warn("peer", $"{address} replies. To join it with this tool, set --server-bind-host");
             else if (isRegistered)
                 Write("ok", "peer", text);
             else
@@ -215,11 +219,20 @@ internal sealed class DoctorCommand(
             return $"its system name is {peer.System}, and this node's is {Own}; they must be the same";
         if (peer.Protocol != protocol)
             return $"it uses {peer.Protocol}, and this node {protocol}; {TlsOnAll}";
-        if (!PortCheck.IsLoopback(peer.Host!) && PortCheck.IsLoopback(settings.ServerHost))
+        // UseCluster gives an application the tool's system name, and no TLS. The tool need not be able to join it.
+        bool mayBeApplication = isRegistered && peer.Protocol == "akka.tcp";
+        if (!CanConnectBack(peer) && !mayBeApplication)
             return "it cannot connect back, because this node listens on the loopback address; set --server-bind-host";
         bool mayExpectTls = protocol == "akka.tcp" && !isRegistered;
         return await ConnectAsync(peer, checksTls: _certificate is not null || mayExpectTls);
     }
+
+    private bool CanConnectBack(Address peer) =>
+        PortCheck.IsLoopback(peer.Host!) || !PortCheck.IsLoopback(settings.ServerHost);
+
+    /// <summary>An application without a cluster registers a local address, which has no port.</summary>
+    private static bool HasPort(RegisteredNode node) =>
+        ActorPath.TryParseAddress(node.Address, out Address? address) && address.Port is not null;
 
     /// <param name="checksTls">Whether to try a handshake. A peer without TLS logs the attempt as an error.</param>
     private async Task<string?> ConnectAsync(Address peer, bool checksTls)
@@ -298,6 +311,8 @@ internal sealed class DoctorCommand(
                 Fail(node.Alias, $"has not joined, and is a standby. {problem}");
             else if (node.IsStandby)
                 Write("ok", node.Alias, "is a standby");
+            else if (!HasPort(node))
+                Write("ok", node.Alias, "runs all programs, without a cluster");
             if (node.Release != Release)
                 Warn(node.Alias, $"runs version {node.Release}, and this tool is version {Release}");
             if (functions.Except(node.HostFunctions).ToArray() is { Length: > 0 } missing)

@@ -2,9 +2,12 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using Akka.Configuration;
+using Iridium.Actors;
 using Iridium.Node.Endpoints;
 using Iridium.Node.Operations;
 using Iridium.Node.Options;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Npgsql;
 
 namespace Iridium.Node.Tests.Operations;
@@ -101,6 +104,40 @@ public sealed class DoctorCommandTests : IDisposable
 
         await ExpectAsync(ExitCode.Ok, "whoever has a copy of the store can make links", Alone, InProcess);
         await ExpectAsync(ExitCode.Ok, "iridium.secrets.keys is set", Alone, $"{InProcess}\n{keys}");
+    }
+
+    /// <remarks>A connection to a multicast address fails without any traffic.</remarks>
+    [Theory]
+    [InlineData(null, ExitCode.Ok, "ok       shop     runs all programs, without a cluster")]
+    [InlineData("224.0.0.1", ExitCode.Stopped, "check that it runs")]
+    public async Task It_does_not_require_that_the_tool_can_join_an_application(
+        string? clusterHost,
+        ExitCode code,
+        string finding
+    )
+    {
+        string store = _folder.File("shop.db");
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        var iridium = builder.Services.AddIridium(options =>
+        {
+            options.Node.Alias = "shop";
+            options.Isolation.Default = TestIsolation.Default;
+        });
+        iridium.UseSqlite(store);
+        if (clusterHost is not null)
+            iridium.UseCluster(clusterHost, port: 0, bindHost: "127.0.0.1");
+        using IHost application = builder.Build();
+        await application.StartAsync();
+        try
+        {
+            await application.Services.GetRequiredService<IIridiumCluster>().WaitUntilReadyAsync();
+
+            await ExpectAsync(code, finding, Alone with { Store = store }, "iridium.isolation.default = in-process");
+        }
+        finally
+        {
+            await application.StopAsync();
+        }
     }
 
     [PostgreSqlFact("IRIDIUM_PGBOUNCER")]
