@@ -16,6 +16,8 @@ public abstract class EventTest : IAsyncLifetime
 {
     private protected static readonly string Never = TestStore.Time(seconds: 100_000_000_000);
 
+    private protected const string Serial = ", per='subject', serial=True";
+
     private protected const string Prelude = """
         import asyncio
         from host import note, relay, tell, wait
@@ -69,6 +71,9 @@ public abstract class EventTest : IAsyncLifetime
         _store?.Dispose();
     }
 
+    private protected static string HandlerOf(string name, string form) =>
+        $"@on('go'{form})\ndef {name}(event): note(f'{name} {{event.data}}')\n";
+
     /// <summary>Starts a node of the test's own, after it has stopped any earlier one.</summary>
     private protected async Task StartNodeAsync(FaultyStore? faults = null, TimeProvider? time = null)
     {
@@ -110,11 +115,18 @@ public abstract class EventTest : IAsyncLifetime
 
     private protected long Alive() => Database.Scalar("SELECT COUNT(*) FROM iridium_program WHERE ended_at IS NULL");
 
+    private protected long Runs(string status) =>
+        Database.Count($"iridium_run WHERE status = '{status}' AND event IS NOT NULL");
+
     private protected Task<ProgramHandle> DeployAsync(string name, string source) =>
         _node?.DeployAsync(name, Prelude + source) ?? Tenant.DeployAsync(name, Prelude + source);
 
     private protected Task<ProgramHandle> DeployAsync(string name, string source, string tenant) =>
         Host.DeployAsync(name, Prelude + source, tenant);
+
+    /// <summary>Deploys <c>app</c> without a plan.</summary>
+    private protected Task ForceAsync(string source) =>
+        Client.DeployAsync("app", new(Prelude + source, "app.py"), new DeployOptions { SkipPlan = true });
 
     private protected Task PublishAsync(string type, object? data = null, string? subject = null) =>
         Client.PublishAsync(new IridiumEvent(type, data) { Subject = subject });
