@@ -1,5 +1,6 @@
 using Iridium.Actors.Store;
 using Iridium.Tests;
+using Npgsql;
 
 namespace Iridium.Actors.Tests.Store;
 
@@ -110,6 +111,10 @@ public sealed class ContentionTests : StoreTest
         );
 
     [PostgreSqlFact]
+    public async Task A_login_that_switches_its_role_ends_a_stalled_transaction() =>
+        await StallAsync(await CreateSwitchingLoginAsync());
+
+    [PostgreSqlFact]
     public async Task Silent_connections_are_replaced()
     {
         ProgramRecord program = await CreateAsync("p");
@@ -130,7 +135,32 @@ public sealed class ContentionTests : StoreTest
     }
 
     [PostgreSqlFact]
-    public async Task A_slow_commit_is_not_mistaken_for_a_silent_one()
+    public Task A_slow_commit_is_not_mistaken_for_a_silent_one() => CommitSlowlyAsync(Store);
+
+    [PostgreSqlFact]
+    public async Task A_login_that_switches_its_role_waits_for_a_slow_commit() =>
+        await CommitSlowlyAsync(Connect(await CreateSwitchingLoginAsync()));
+
+    /// <summary>Creates a login whose sessions begin in another role, as is common with logins that rotate.</summary>
+    /// <returns>Its connection string.</returns>
+    private async Task<string> CreateSwitchingLoginAsync()
+    {
+        await Store.OpenAsync();
+        string role = Database.Schema;
+        string login = $"{role}_login";
+        Database.Execute(
+            $"""
+            CREATE ROLE {role};
+            GRANT USAGE ON SCHEMA {role} TO {role};
+            GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA {role} TO {role};
+            CREATE ROLE {login} LOGIN PASSWORD 'first' IN ROLE {role};
+            ALTER ROLE {login} SET role = {role}
+            """
+        );
+        return $"{new NpgsqlConnectionStringBuilder(Database.Location) { Username = login, Password = "first" }}";
+    }
+
+    private async Task CommitSlowlyAsync(ProgramStore store)
     {
         ProgramRecord program = await CreateAsync("p");
         Database.Execute(
@@ -140,7 +170,7 @@ public sealed class ContentionTests : StoreTest
                 FOR EACH ROW EXECUTE FUNCTION slow()
             """
         );
-        await CommitAsync(Append(program, 2));
+        Assert.Equal(CommitOutcome.Committed, await store.CommitAsync(Append(program, 2)));
     }
 
     /// <summary>One node stalls with the locks of a program and of the tenant's limit. Another needs both.</summary>

@@ -216,6 +216,38 @@ public sealed class ManagedDatabaseTests : StoreTest
             unpooled += new NpgsqlConnectionStringBuilder(connection.ConnectionString).Pooling ? 0 : 1;
     }
 
+    [PostgreSqlFact]
+    public async Task The_connection_that_looks_for_stalled_transactions_fetches_a_rejected_password_again()
+    {
+        NpgsqlConnectionStringBuilder settings = await CreateRoleAsync(limit: -1);
+        string password = settings.Password!;
+        settings.Password = null;
+        int opened = 0;
+        var database = SqlDatabase.Create(StoreLocation.Parse($"{settings}"), NullLogger.Instance, Configure);
+        await using var store = new ProgramStore(database, Options, NullLogger.Instance);
+        await store.OpenAsync();
+        opened = 0;
+        database.Timeout = TimeSpan.Zero;
+        await database.ReclaimSpaceAsync();
+        Assert.Equal(1, opened);
+
+        Database.Execute($"ALTER ROLE {Role} PASSWORD 'second'");
+        password = "second";
+        await database.ReclaimSpaceAsync();
+        await database.ReclaimSpaceAsync();
+
+        Assert.Equal(2, opened);
+
+        void Configure(NpgsqlDataSourceBuilder source) =>
+            source
+                .UsePeriodicPasswordProvider(
+                    (_, _) => ValueTask.FromResult(password),
+                    successRefreshInterval: TimeSpan.FromHours(1),
+                    failureRefreshInterval: TimeSpan.FromHours(1)
+                )
+                .UsePhysicalConnectionInitializer(_ => opened++, _ => Task.FromResult(opened++));
+    }
+
     [PostgreSqlFact("IRIDIUM_PGBOUNCER")]
     public async Task The_holder_of_the_oldest_snapshot_is_found_without_privileges_and_through_pgbouncer()
     {

@@ -38,7 +38,7 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
             Pooling = false,
             CommandTimeout = 4,
         };
-        _monitor = new PostgreSqlMonitor(CreateSource(unpooled), location, logger);
+        _monitor = new PostgreSqlMonitor(() => CreateSource(unpooled), location, logger);
 
         // A transaction has its own deadline.
         _settings.CommandTimeout = 0;

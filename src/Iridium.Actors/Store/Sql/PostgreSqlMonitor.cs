@@ -13,9 +13,16 @@ namespace Iridium.Actors.Store.Sql;
 /// Each transaction holds a shared advisory lock with a random key, its marker, by which it can be found even behind
 /// PgBouncer. A role can see and end its own backends, so this needs no privileges.
 /// </remarks>
-internal sealed class PostgreSqlMonitor(NpgsqlDataSource unpooled, StoreLocation location, ILogger logger)
+/// <param name="createSource">Creates a data source without a pool.</param>
+internal sealed class PostgreSqlMonitor(Func<NpgsqlDataSource> createSource, StoreLocation location, ILogger logger)
     : IAsyncDisposable
 {
+    /// <summary>
+    /// A backend belongs to the role that has logged in. After <c>ALTER ROLE app SET role = owner</c>, the current role
+    /// could neither see nor end it. The setting ends with the query, so it does not stay in PgBouncer's connection.
+    /// </summary>
+    private const string UseLoginRole = "SELECT set_config('role', 'none', TRUE)";
+
     private static readonly string Transactions = $"""
         FROM pg_locks l JOIN pg_stat_activity a ON a.pid = l.pid
         WHERE l.locktype = 'advisory' AND l.classid = {PostgreSqlTransaction.MarkerSpace}
@@ -32,6 +39,8 @@ internal sealed class PostgreSqlMonitor(NpgsqlDataSource unpooled, StoreLocation
 
     private readonly Lock _gate = new();
     private Task<HashSet<long>?> _working = Task.FromResult<HashSet<long>?>(null);
+    private NpgsqlDataSource _source = createSource();
+    private bool _isDisposed;
 
     /// <summary>Returns what holds back the vacuum of this database the most; null if only the caller does.</summary>
     /// <remarks>
@@ -105,19 +114,26 @@ internal sealed class PostgreSqlMonitor(NpgsqlDataSource unpooled, StoreLocation
         }
     }
 
-    public ValueTask DisposeAsync() => unpooled.DisposeAsync();
+    public ValueTask DisposeAsync()
+    {
+        lock (_gate)
+            _isDisposed = true;
+        return _source.DisposeAsync();
+    }
 
     /// <returns>The column <c>id</c>; null if the server cannot be asked.</returns>
     private async Task<HashSet<long>?> TryQueryAsync(string sql, TimeSpan? silence = null)
     {
+        NpgsqlDataSource source = Volatile.Read(ref _source);
         try
         {
-            using NpgsqlCommand command = unpooled.CreateCommand(sql);
+            using NpgsqlCommand command = source.CreateCommand($"{UseLoginRole}; {sql}");
             if (silence is { } value)
                 command.Parameters.AddWithValue(nameof(silence), value);
             NpgsqlDataReader reader = await command.ExecuteReaderAsync().ConfigureAwait(false);
             await using (reader.ConfigureAwait(false))
             {
+                await reader.NextResultAsync().ConfigureAwait(false);
                 HashSet<long> values = [];
                 while (await reader.ReadAsync().ConfigureAwait(false))
                     values.Add(reader.GetInt64("id"));
@@ -128,7 +144,21 @@ internal sealed class PostgreSqlMonitor(NpgsqlDataSource unpooled, StoreLocation
             when (error is NpgsqlException or TimeoutException or ObjectDisposedException or SocketException)
         {
             logger.LogDebug("The transactions of {Store} cannot be listed: {Reason}", location, error.Message);
+            if (PostgreSqlPool.IsRejectedPassword(error))
+                Replace(source);
             return null;
         }
+    }
+
+    /// <summary>Has the next query ask for the password, which a periodic provider keeps until its refresh.</summary>
+    private void Replace(NpgsqlDataSource rejected)
+    {
+        lock (_gate)
+        {
+            if (_isDisposed || _source != rejected)
+                return;
+            _source = createSource();
+        }
+        rejected.Dispose();
     }
 }
