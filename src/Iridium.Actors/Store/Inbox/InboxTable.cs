@@ -197,7 +197,7 @@ internal sealed class InboxTable(SqlDatabase database)
             FROM iridium_inbox {Db.Index("iridium_inbox_target")}
             WHERE tenant = {TenantTable.IdOf(first.Target.Tenant)} AND target = {first.Target.Name} AND kind = 'event'
                 AND position >= {Math.Max(from, first.Position)} AND number <> {first.Number} AND state = 'due'
-            LIMIT {MaxChangedRows} {Db.SkipLocked}
+            LIMIT {MaxChangedRows:literal} {Db.SkipLocked}
             """;
         return WriteAsync(first.Target.Tenant, transaction => transaction.Add(
                 $"""
@@ -345,9 +345,11 @@ internal sealed class InboxTable(SqlDatabase database)
     {
         (ProgramId target, string? notice) = reading.Queue;
         SqlText tenant = TenantTable.IdOf(target.Tenant);
+        // If a limit is a parameter, SQLite compiles the statement at each run (benchmark `events`).
+        int limit = reading.IsLarge ? 1 : PageRows;
         SqlText first = SqlText.If(
             notice is null,
-            $"{EventsOf(tenant, target.Name, reading.From)} LIMIT {(reading.IsLarge ? 1 : PageRows)}",
+            $"{EventsOf(tenant, target.Name, reading.From)} LIMIT {limit:literal}",
             $"FROM iridium_inbox n WHERE n.tenant = {tenant} AND n.key = {notice}"
         );
         int maxBytes = reading.IsLarge ? int.MaxValue : MaxSmallBytes;
