@@ -6,6 +6,7 @@ using Iridium.Actors.HostModules;
 using Iridium.Actors.Node;
 using Iridium.Actors.Operations;
 using Iridium.Actors.Store;
+using Iridium.Actors.Store.Sql;
 using Iridium.Palladium;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -138,12 +139,23 @@ public static partial class IridiumHostingExtensions
     /// has lost its server, so create a credential outside it.
     /// </param>
     /// <returns>The builder.</returns>
+    /// <exception cref="ArgumentException">The argument is neither a connection string nor a URL.</exception>
     public static IIridiumBuilder UsePostgreSql(
         this IIridiumBuilder builder,
         string connectionString,
         Action<NpgsqlDataSourceBuilder>? configureDataSource = null
     )
     {
+        ArgumentException.ThrowIfNullOrWhiteSpace(connectionString);
+        // Any other location is a SQLite file. The message leaves the value out, because it can have a password.
+        if (!StoreLocation.NamesServer(connectionString))
+        {
+            throw new ArgumentException(
+                "The value does not name a PostgreSQL server. Pass a connection string such as "
+                    + "'Host=db;Database=iridium;Username=app;Password=...', or a URL that begins with 'postgres://'.",
+                nameof(connectionString)
+            );
+        }
         builder.UseStore(connectionString, nameof(connectionString));
         builder.Services.Configure<IridiumOptions>(options => options.Store.ConfigureDataSource = configureDataSource);
         return builder;

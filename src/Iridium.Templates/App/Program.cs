@@ -7,7 +7,7 @@ builder.Services.AddSingleton<IMessageSender, LogMessageSender>();
 IIridiumBuilder automations = builder.Services.AddIridium(builder.Configuration.GetSection("Iridium"));
 if (builder.Configuration.GetConnectionString("Iridium") is { } connectionString)
     automations.UsePostgreSql(connectionString);
-else
+else if (string.IsNullOrEmpty(builder.Configuration["Iridium:Store:Location"]))
     automations.UseSqlite(Path.Combine(builder.Environment.ContentRootPath, "iridium.db"));
 automations
     .AddEvent<OrderPlaced>("order.placed")

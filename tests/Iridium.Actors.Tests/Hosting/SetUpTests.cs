@@ -106,6 +106,19 @@ public sealed class SetUpTests : IDisposable
         Assert.Contains(text, error.Message);
     }
 
+    [Theory]
+    [InlineData("db.example.com")]
+    [InlineData("app:s3cret@db/shop")]
+    [InlineData("%DATABASE_URL%")]
+    [InlineData(":memory:")]
+    public void UsePostgreSql_does_not_take_its_argument_for_a_sqlite_file(string location)
+    {
+        var error = Assert.Throws<ArgumentException>(() => _builder.Services.AddIridium().UsePostgreSql(location));
+
+        Assert.Contains("Host=", error.Message);
+        Assert.DoesNotContain(location, error.Message);
+    }
+
     private static int FindFreePort()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);

@@ -35,6 +35,8 @@ public sealed class LocationTests
     [InlineData("host=db user=app password=s3cret")]
     [InlineData("Host=db;Database=shop Password=s3cret")]
     [InlineData("Data Source=shop.db")]
+    [InlineData("$(DATABASE_URL)")]
+    [InlineData("${DATABASE_URL}")]
     [InlineData("mysql://app:s3cret@db/shop")]
     [InlineData("postgres:/app:s3cret@db/shop")]
     [InlineData("postgres://app:12/s3cret@db/shop")]
@@ -48,6 +50,7 @@ public sealed class LocationTests
     [Theory]
     [InlineData("shop.db")]
     [InlineData("data/env=prod/shop.db")]
+    [InlineData("./$shop.db")]
     public void Anything_else_is_a_file(string path) =>
         Assert.Equal(Path.GetFullPath(path), StoreLocation.Parse(path).Target);
 }

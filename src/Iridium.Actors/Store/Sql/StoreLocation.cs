@@ -28,6 +28,9 @@ internal sealed class StoreLocation(SqlDialect dialect, string target, string de
 
     public bool IsInMemory => Target == Memory;
 
+    /// <summary>Returns whether a location has the form of a URL or a connection string. It can be invalid.</summary>
+    public static bool NamesServer(string location) => location.Contains("://") || IsConnectionString(location);
+
     /// <exception cref="StoreUnavailableException">The location is invalid.</exception>
     public static StoreLocation Parse(string location)
     {
@@ -36,6 +39,10 @@ internal sealed class StoreLocation(SqlDialect dialect, string target, string de
             throw Invalid("it is empty");
         if (location == Memory)
             return new StoreLocation(SqlDialect.Sqlite, Memory, Memory);
+        // Kubernetes leaves $(DATABASE_URL) as it is if there is no such variable. As a path, that would give each
+        // replica a store of its own, which is lost with it.
+        if (location.StartsWith('$'))
+            throw Invalid("it begins with a variable that has not been expanded");
         try
         {
             if (location.Split("://", 2) is [var scheme, var rest] && !scheme.Contains('='))
