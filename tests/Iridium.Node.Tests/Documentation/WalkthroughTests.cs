@@ -65,6 +65,10 @@ public sealed class WalkthroughTests : IAsyncLifetime
     private static string WithoutIds(string output) =>
         Regex.Replace(output.TrimEnd(), @"\bcall_[\w-]{20,}|(?<=\(job )[0-9a-f]+", "ID");
 
+    /// <summary>A command reports progress only if it takes several seconds, which depends on the machine.</summary>
+    private static string WithoutProgress(string errors) =>
+        Regex.Replace(errors, @"(?m)^.+: [\d,]+ of [\d,]+ \w+(, \d+ \w+ left)?\n", "");
+
     private async Task<string> RunAsync(string[] words)
     {
         switch (words)
@@ -86,8 +90,7 @@ public sealed class WalkthroughTests : IAsyncLifetime
                         word.EndsWith(".py", StringComparison.Ordinal) ? _tool.Folder.File(word) : word
                     ),
                 ]);
-                // A command reports its progress only if it takes several seconds, which depends on the machine.
-                return outcome.Output + Regex.Replace(outcome.Errors, @"(?m)^plan: \d+ of \d+ instances.*\n", "");
+                return outcome.Output + WithoutProgress(outcome.Errors);
             default:
                 throw new InvalidOperationException(
                     $"A test cannot run `{string.Join(' ', words)}`. Put it in an `sh` block."
