@@ -106,7 +106,7 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
             for (int redirects = 0; redirects <= MaxRedirects; redirects++)
             {
                 await _permits.AdmitAsync(request.Url, cancellationToken).ConfigureAwait(false);
-                HttpReply response = await SendAndSearchAsync(request, secrets).ConfigureAwait(false);
+                HttpReply response = await SendAsync(request, secrets).ConfigureAwait(false);
                 await PauseIfAskedAsync(response).ConfigureAwait(false);
                 response = response with { Url = request.Url.AbsoluteUri };
                 if (request.Follow(response) is not { } next)
@@ -132,13 +132,9 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
             foreach (string name in names.Distinct())
             {
                 OpenSecret secret = await _secrets.OpenAsync(name).ConfigureAwait(false);
+                // This spares a name lookup and an access token. The complete request is checked again.
                 if (SecretRules.Deny(name, secret.Use, url) is { } denial)
                     throw HostException.Denied(denial);
-                if (secrets.Find(other => SecretRules.Collide(other.Use, secret.Use)) is { } earlier)
-                    throw HostException.As(
-                        "ValueError",
-                        $"the secrets '{earlier.Name}' and '{name}' have the same place in a request; pass only one"
-                    );
                 secrets.Add(secret);
             }
             return secrets;
@@ -149,17 +145,69 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
                 ? _permits.PauseAsync(pause)
                 : Task.CompletedTask;
 
-        /// <summary>Returns a response only if it quotes none of its host's secrets.</summary>
-        private async Task<HttpReply> SendAndSearchAsync(OutgoingRequest request, List<OpenSecret> secrets)
+        private async Task<HttpReply> SendAsync(OutgoingRequest request, List<OpenSecret> secrets)
         {
-            IPAddress[] addresses = await FindAddressesAsync(request, _grants).ConfigureAwait(false);
-            OpenSecret[] known = await _secrets.OpenAllAsync(request.Url).ConfigureAwait(false);
+            GrantedHost host = await FindHostAsync(request, _grants).ConfigureAwait(false);
             // A secret may have been deleted or replaced since it was read.
-            known = [.. known, .. secrets];
+            OpenSecret[] known = [.. await _secrets.OpenAllAsync(request.Url).ConfigureAwait(false), .. secrets];
+            // A second one would collide with it in the Authorization header, so it needs no token of its own.
+            if (secrets.Find(one => one.Use.OAuth is not null) is not { } client)
+                return await SendWith(token: "").ConfigureAwait(false);
+            (string token, bool isNew) = await GetToken(rejected: null).ConfigureAwait(false);
+            HttpReply response = await SendWith(token).ConfigureAwait(false);
+            if (response.Status != (int)HttpStatusCode.Unauthorized || isNew)
+                return response;
+            // The token may have been revoked. A server that answers 401 has not acted on the request.
+            (token, _) = await GetToken(rejected: token).ConfigureAwait(false);
+            await _permits.AdmitAsync(request.Url, cancellationToken).ConfigureAwait(false);
+            return await SendWith(token).ConfigureAwait(false);
+
+            Task<HttpReply> SendWith(string token)
+            {
+                Credential[] credentials =
+                [
+                    .. secrets.Select(one => new Credential(
+                        one.Name,
+                        one.Use,
+                        one.Use.OAuth is null ? one.Value : token
+                    )),
+                ];
+                var complete = CheckedRequest.Create(request, host, credentials, hostHasSecrets: known.Length > 0);
+                deadline.BeginConnecting();
+                return SendAndSearchAsync(complete, known, deadline.BeginSending);
+            }
+            Task<(string, bool)> GetToken(string? rejected) =>
+                tokens.GetAsync(client, rejected, ask => AskForTokenAsync(client, ask), cancellationToken);
+        }
+
+        /// <remarks>
+        /// The program neither chooses nor reads this, so only its tenant's grants count. It needs no permit, because
+        /// calls that wait for this token could hold all of them. The response is searched as any other is: an author
+        /// could name a host's log as the token URL, and have what it quotes sent to their own host as the token.
+        /// </remarks>
+        private async Task<HttpReply> AskForTokenAsync(OpenSecret client, OutgoingRequest request)
+        {
+            var ofTenant = new GrantCheck(context.Tenant, _grants.OfTenant, new Grants());
+            GrantedHost host = await FindHostAsync(request, ofTenant).ConfigureAwait(false);
+            OpenSecret[] ofHost = await _secrets.OpenAllAsync(request.Url).ConfigureAwait(false);
+            // A token endpoint may repeat a token that it has issued to one of its own clients.
+            OpenSecret[] others = Array.FindAll(ofHost, one => one.Use.OAuth?.TokenUrl != client.Use.OAuth!.TokenUrl);
+            var complete = CheckedRequest.Create(request, host, credentials: [], hostHasSecrets: true);
+            return await SendAndSearchAsync(complete, others, beginSending: null).ConfigureAwait(false);
+        }
+
+        /// <summary>Returns a response only if it quotes none of some secrets.</summary>
+        private async Task<HttpReply> SendAndSearchAsync(
+            CheckedRequest request,
+            OpenSecret[] known,
+            Action? beginSending
+        )
+        {
+            HttpReply response = await transport
+                .SendAsync(request, beginSending, cancellationToken)
+                .ConfigureAwait(false);
             if (known.Length == 0)
-                return await SendAsync(request, addresses).ConfigureAwait(false);
-            SecretScan.Check(request);
-            HttpReply response = await SendAsync(request, addresses, secrets).ConfigureAwait(false);
+                return response;
             // The node decodes every encoding that it has offered, and removes this header when it does.
             if (response.Content.Length > 0 && response.Header("Content-Encoding") is not (null or "identity"))
                 throw Withheld(request, "it has a Content-Encoding in which the node cannot look for secrets");
@@ -174,55 +222,10 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
                 : response;
         }
 
-        private async Task<HttpReply> SendAsync(
-            OutgoingRequest request,
-            IPAddress[] addresses,
-            List<OpenSecret> secrets
-        )
-        {
-            foreach (OpenSecret plain in secrets.Where(one => one.Use.OAuth is null))
-                request = SecretRules.Apply(request, plain.Use, plain.Value);
-            // There is at most one, because two would collide in the Authorization header.
-            if (secrets.Find(one => one.Use.OAuth is not null) is not { } secret)
-                return await SendAsync(request, addresses).ConfigureAwait(false);
-            (string token, bool isNew) = await GetToken(rejected: null).ConfigureAwait(false);
-            HttpReply response = await SendWith(token).ConfigureAwait(false);
-            if (response.Status != (int)HttpStatusCode.Unauthorized || isNew)
-                return response;
-            // The token may have been revoked. A server that answers 401 has not acted on the request.
-            (token, _) = await GetToken(rejected: token).ConfigureAwait(false);
-            await _permits.AdmitAsync(request.Url, cancellationToken).ConfigureAwait(false);
-            return await SendWith(token).ConfigureAwait(false);
+        private Task<GrantedHost> FindHostAsync(OutgoingRequest request, GrantCheck grants) =>
+            transport.FindHostAsync(context.Tenant, request.Url, grants, node.Membership.View, cancellationToken);
 
-            Task<HttpReply> SendWith(string value) =>
-                SendAsync(SecretRules.Apply(request, secret.Use, value), addresses);
-            Task<(string, bool)> GetToken(string? rejected) =>
-                tokens.GetAsync(secret, rejected, AskForTokenAsync, cancellationToken);
-        }
-
-        /// <remarks>
-        /// The program neither chooses nor reads this, so only its tenant's grants count. It needs no permit, because
-        /// calls that wait for this token could hold all of them.
-        /// </remarks>
-        private async Task<HttpReply> AskForTokenAsync(OutgoingRequest request)
-        {
-            var ofTenant = new GrantCheck(context.Tenant, _grants.OfTenant, new Grants());
-            IPAddress[] addresses = await FindAddressesAsync(request, ofTenant).ConfigureAwait(false);
-            return await transport
-                .SendAsync(request, addresses, beginSending: null, cancellationToken)
-                .ConfigureAwait(false);
-        }
-
-        private Task<IPAddress[]> FindAddressesAsync(OutgoingRequest request, GrantCheck grants) =>
-            transport.FindAddressesAsync(context.Tenant, request.Url, grants, node.Membership.View, cancellationToken);
-
-        private Task<HttpReply> SendAsync(OutgoingRequest request, IPAddress[] addresses)
-        {
-            deadline.BeginConnecting();
-            return transport.SendAsync(request, addresses, deadline.BeginSending, cancellationToken);
-        }
-
-        private static HostException Withheld(OutgoingRequest request, string reason) =>
+        private static HostException Withheld(CheckedRequest request, string reason) =>
             new($"the request was sent, but the response from {request.Url.Host} is withheld: {reason}");
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.NetworkInformation;
@@ -49,9 +50,9 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
     private HttpClient? _direct;
     private HttpClient? _proxied;
 
-    /// <summary>Returns the addresses of a URL's host that the grants allow.</summary>
+    /// <summary>Returns a URL's host, with those of its addresses that the grants allow.</summary>
     /// <exception cref="HostException">There are none.</exception>
-    public async Task<IPAddress[]> FindAddressesAsync(
+    public async Task<GrantedHost> FindHostAsync(
         string tenant,
         Uri url,
         GrantCheck grants,
@@ -81,7 +82,7 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
             denial ??= reason;
         }
         if (allowed.Count > 0)
-            return [.. allowed.OrderBy(address => address.AddressFamily != AddressFamily.InterNetwork)];
+            return new(url, [.. allowed.OrderBy(address => address.AddressFamily != AddressFamily.InterNetwork)]);
         throw (denial ?? asPublic) is { } message
             ? HostException.Denied(message)
             : HostException.As(HttpFailure.NotConnected, $"the host {url.Host} was not found");
@@ -91,14 +92,12 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
     /// <param name="beginSending">Called at least once before anything of the request is written.</param>
     /// <exception cref="HostException">It has failed. The message has nothing that the server sent.</exception>
     public async Task<HttpReply> SendAsync(
-        OutgoingRequest request,
-        IPAddress[] addresses,
+        CheckedRequest request,
         Action? beginSending,
         CancellationToken cancellationToken
     )
     {
-        // OnWritingHeader relies on every request having a header.
-        request = request.WithDefault("User-Agent", "Iridium");
+        ImmutableArray<IPAddress> addresses = request.Addresses;
         if (network.Handler is not null)
             beginSending?.Invoke();
         for (int index = 0; ; index++)
@@ -144,7 +143,7 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
         return null;
     }
 
-    private static HttpRequestMessage ToMessage(OutgoingRequest request, IPAddress address)
+    private static HttpRequestMessage ToMessage(CheckedRequest request, IPAddress address)
     {
         Uri url = request.Url;
         var pinned = new Uri($"{url.Scheme}://{new IPEndPoint(address, url.Port)}{url.PathAndQuery}", Verbatim);
@@ -153,7 +152,7 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
             message.Headers.TryAddWithoutValidation("Host", url.IdnHost + (url.IsDefaultPort ? "" : $":{url.Port}"));
         // .NET repeats a request without content by itself, if the connection closes before the response.
         if (request.Body.Length > 0 || request.Method == HttpMethod.Post || request.Method == HttpMethod.Patch)
-            message.Content = new ByteArrayContent(request.Body);
+            message.Content = new ReadOnlyMemoryContent(request.Body);
         foreach ((string name, string value) in request.Headers)
         {
             // .NET keeps headers such as Content-Type with the content.

@@ -6,9 +6,10 @@ using Headers = System.Collections.Immutable.ImmutableList<(string Name, string 
 
 namespace Iridium.Actors.HostModules;
 
-/// <summary>One valid HTTP request. It is not a record, so that no <c>ToString</c> shows a secret in it.</summary>
-/// <param name="url">An absolute URL, whose path is normalized. It is sent exactly as it has been checked.</param>
-internal sealed class OutgoingRequest(HttpMethod method, Uri url, Headers headers, byte[] body)
+/// <summary>A valid HTTP request that is being built. Only a <see cref="CheckedRequest"/> can be sent.</summary>
+/// <remarks>It is not a record, so that no <c>ToString</c> shows a secret in it.</remarks>
+/// <param name="url">An absolute URL, whose path is normalized.</param>
+internal sealed class OutgoingRequest(HttpMethod method, Uri url, Headers headers, ReadOnlyMemory<byte> body)
 {
     /// <summary>Bounds what a program can make the node parse and match against its grants.</summary>
     private const int MaxUrlLength = 16_384;
@@ -49,7 +50,7 @@ internal sealed class OutgoingRequest(HttpMethod method, Uri url, Headers header
 
     public Headers Headers => headers;
 
-    public byte[] Body => body;
+    public ReadOnlyMemory<byte> Body => body;
 
     /// <summary>Checks what a program has asked for.</summary>
     /// <exception cref="HostException">It is not a valid request.</exception>
@@ -120,7 +121,7 @@ internal sealed class OutgoingRequest(HttpMethod method, Uri url, Headers header
             : headers.RemoveAll(one => Is(one.Name, "Authorization") || Is(one.Name, "Cookie"));
         bool becomesGet = status is 302 or 303 ? method != HttpMethod.Head : status == 301 && method == HttpMethod.Post;
         return becomesGet
-            ? new OutgoingRequest(HttpMethod.Get, next, kept.RemoveAll(one => DescribesBody(one.Name)), [])
+            ? new OutgoingRequest(HttpMethod.Get, next, kept.RemoveAll(one => DescribesBody(one.Name)), default)
             : new OutgoingRequest(method, next, kept, body);
     }
 

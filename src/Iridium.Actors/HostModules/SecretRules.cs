@@ -26,15 +26,6 @@ internal static class SecretRules
     /// </summary>
     private static readonly string[] FillerPasswords = ["api_token", "x-oauth-basic"];
 
-    /// <summary>Some servers route by these headers, and not by the host and the path that were checked.</summary>
-    private static readonly string[] RoutingHeaders =
-    [
-        "Forwarded",
-        "X-Forwarded-Host",
-        "X-Original-URL",
-        "X-Rewrite-URL",
-    ];
-
     /// <remarks>No message shows an argument, because a caller can pass the value in the wrong place.</remarks>
     /// <exception cref="ArgumentException">The secret is not valid.</exception>
     public static void Validate(string value, SecretUse use)
@@ -72,17 +63,6 @@ internal static class SecretRules
         return parts.Length > 0 ? parts : [value];
     }
 
-    /// <summary>Whether one secret would replace the other in a request.</summary>
-    public static bool Collide(SecretUse one, SecretUse other)
-    {
-        return PlaceOf(one).Equals(PlaceOf(other), StringComparison.OrdinalIgnoreCase);
-
-        static string PlaceOf(SecretUse use) =>
-            use.Segment is not null ? "/"
-            : use.Query is not null ? $"?{use.Query}"
-            : use.Header?.Replace('_', '-') ?? "Authorization";
-    }
-
     /// <summary>Whether a secret is also sent to the target of a redirect.</summary>
     /// <remarks>With the segment <c>/{value}</c>, a redirect to <c>/login</c> must not be rewritten.</remarks>
     public static bool Follows(SecretUse use, Uri from, Uri to) =>
@@ -105,13 +85,35 @@ internal static class SecretRules
         return null;
     }
 
-    /// <summary>Returns the request with a secret in its place, instead of what the program has put there.</summary>
-    /// <param name="value">The secret's value, or for OAuth its access token.</param>
-    /// <exception cref="HostException">The request has a header that could take it elsewhere.</exception>
-    public static OutgoingRequest Apply(OutgoingRequest request, SecretUse use, string value)
+    /// <summary>Returns the request with each credential in its place, instead of what the program put there.</summary>
+    /// <exception cref="HostException">Two have the same place, or the path has no place for a segment.</exception>
+    public static OutgoingRequest Place(OutgoingRequest request, IReadOnlyList<Credential> credentials)
     {
-        if (Array.Find(RoutingHeaders, request.Has) is { } routing)
-            throw HostException.Denied($"a request with a secret cannot have the header {routing}");
+        Dictionary<string, string> taken = new(StringComparer.OrdinalIgnoreCase);
+        foreach (Credential credential in credentials)
+        {
+            (string name, SecretUse use) = (credential.Name, credential.Use);
+            string place =
+                use.Segment is not null ? "/"
+                : use.Query is not null ? $"?{use.Query}"
+                : use.Header?.Replace('_', '-') ?? "Authorization";
+            if (!taken.TryAdd(place, name))
+                throw HostException.As(
+                    "ValueError",
+                    $"the secrets '{taken[place]}' and '{name}' have the same place in a request; pass only one"
+                );
+            if (use.Segment is { } segment && StandIn(request.Url, segment) is null)
+                throw HostException.Denied(Deny(name, use, request.Url)!);
+            request = Place(request, use, credential.Value);
+        }
+        return request;
+    }
+
+    public static OutgoingRequest WithBasic(OutgoingRequest request, string credentials) =>
+        request.With("Authorization", $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes(credentials))}");
+
+    private static OutgoingRequest Place(OutgoingRequest request, SecretUse use, string value)
+    {
         if (use.Header is { } header)
             return request.With(header, use.Template?.Replace(SecretUse.Placeholder, value) ?? value);
         if (use.Basic == SecretUse.Placeholder)
@@ -124,9 +126,6 @@ internal static class SecretRules
             return WithSegment(request, segment, value);
         return request.With("Authorization", $"Bearer {value}");
     }
-
-    public static OutgoingRequest WithBasic(OutgoingRequest request, string credentials) =>
-        request.With("Authorization", $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes(credentials))}");
 
     /// <remarks>A server could join two parameters of one name, which would let the program pad the value.</remarks>
     private static OutgoingRequest WithParameter(OutgoingRequest request, string name, string value)

@@ -84,10 +84,10 @@ public sealed class NameLookupTests : IDisposable
         var refusal = await Assert.ThrowsAsync<Palladium.HostException>(() => FindAsync("http://api.test:2254"));
 
         Assert.Contains("port of a node", refusal.Message);
-        Assert.Equal([address], await FindAsync("http://api.test"));
+        Assert.Equal(address, Assert.Single((await FindAsync("http://api.test")).Addresses));
 
-        Task<IPAddress[]> FindAsync(string url) =>
-            transport.FindAddressesAsync("acme", new Uri(url), grants, cluster, default);
+        Task<GrantedHost> FindAsync(string url) =>
+            transport.FindHostAsync("acme", new Uri(url), grants, cluster, default);
     }
 
     [Fact]
@@ -96,10 +96,11 @@ public sealed class NameLookupTests : IDisposable
         await using WebServer proxy = await WebServer.StartAsync();
         var options = new HttpOptions { Proxy = $"http://proxy.test:{proxy.MirrorPort}" };
         using var transport = new HttpTransport(options, new HttpNetwork { Resolve = Resolve });
-        var request = OutgoingRequest.Parse("GET", "http://api.test", [], []);
+        var written = OutgoingRequest.Parse("GET", "http://api.test", [], []);
+        var request = CheckedRequest.Create(written, new(written.Url, [IPAddress.Loopback]), [], hostHasSecrets: false);
 
         await Assert.ThrowsAsync<Palladium.HostException>(() =>
-            transport.SendAsync(request, [IPAddress.Loopback], beginSending: null, default).WaitAsync(TestNode.Patience)
+            transport.SendAsync(request, beginSending: null, default).WaitAsync(TestNode.Patience)
         );
 
         Assert.Equal([("proxy.test", false)], _started.Distinct());

@@ -124,11 +124,10 @@ public sealed class ConnectionTests : IAsyncLifetime
     {
         using var server = new HostileServer(_forbidden.CreateBait());
         using var transport = new HttpTransport(new HttpOptions { Proxy = isProxy ? server.Url : "" }, new());
-        var request = OutgoingRequest.Parse("GET", server.Url, [], []);
+        var written = OutgoingRequest.Parse("GET", server.Url, [], []);
+        var request = CheckedRequest.Create(written, new(written.Url, [IPAddress.Loopback]), [], hostHasSecrets: false);
 
-        await Assert.ThrowsAsync<HostException>(() =>
-            transport.SendAsync(request, [IPAddress.Loopback], beginSending: null, default)
-        );
+        await Assert.ThrowsAsync<HostException>(() => transport.SendAsync(request, beginSending: null, default));
 
         Assert.Equal((1, 0), (server.Connections, _forbidden.Connections));
     }
