@@ -37,12 +37,6 @@ public sealed record Batch
     public ProgramQuery Query { get; init; }
 
     /// <summary>
-    /// A Python expression over a program's variables that must be true, as in
-    /// <c>iridium ps --where</c>; <see langword="null"/> for none.
-    /// </summary>
-    public string? Where { get; init; }
-
-    /// <summary>
     /// Only the programs with these names, such as <c>order/7</c>; <see langword="null"/> for any. They must also match
     /// the filters.
     /// </summary>
@@ -83,12 +77,6 @@ public sealed record Batch
 /// <param name="Sample">The first ten of them, ordered by name.</param>
 internal sealed record BatchPreview(long Count, ImmutableArray<ProgramDescription> Sample)
 {
-    /// <summary>
-    /// How the search for <see cref="Batch.Where"/> has ended; <see langword="null"/> without that filter. Unless it
-    /// has completed, more programs can match.
-    /// </summary>
-    public SearchProgress? Search { get; init; }
-
     /// <summary>For a dry run of a call or a retry: what happened to the copies of the first 1,000 programs.</summary>
     public ImmutableArray<JobOutcome> Trials { get; init; } = [];
 }

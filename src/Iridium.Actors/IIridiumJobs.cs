@@ -17,7 +17,6 @@ public interface IIridiumJobs
     /// <param name="batch">The action and the filter.</param>
     /// <param name="cancellationToken">Cancels the wait. The job may have started.</param>
     /// <exception cref="ArgumentException">The batch is incomplete or contradictory.</exception>
-    /// <exception cref="Palladium.InvalidScriptException"><see cref="Batch.Where"/> has errors.</exception>
     /// <exception cref="ProgramNotFoundException">There is no such deployment.</exception>
     /// <exception cref="QuotaExceededException">The tenant has too many running jobs, or stores too much.</exception>
     /// <exception cref="IdempotencyKeyConflictException">The key was used for another batch.</exception>

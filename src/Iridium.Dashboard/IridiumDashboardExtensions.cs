@@ -29,7 +29,6 @@ public static class IridiumDashboardExtensions
         Section("tenant", Usage, "Usage", TenantPage.RenderAsync),
         Page("run", Runs, RunsPage.RenderAsync),
         Page("program", Programs, ProgramPage.RenderAsync),
-        Page("names", Programs, ProgramsPage.RenderNamesAsync),
         Page("failure", Failures, FailuresPage.RenderAsync),
         Page("open-failures", Failures, FailuresPage.RenderOpenAsync),
         Page("batch", Jobs, BatchPage.RenderAsync, Operate),

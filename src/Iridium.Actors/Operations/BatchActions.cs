@@ -20,10 +20,10 @@ namespace Iridium.Actors.Operations;
 /// the action.
 /// </item>
 /// <item>
-/// Any other program is checked on a copy, and its row is changed only if it has not run since. The change is committed
-/// with a receipt, or with the outcome; see <see cref="BatchTable"/>.
+/// Any other program is checked by its row, which is changed only if the program has not run since. The change is
+/// committed with a receipt, or with the outcome; see <see cref="BatchTable"/>.
 /// </item>
-/// <item>A <see cref="Retrier"/> checks the filter on the history that it retries, and journals the job's key.</item>
+/// <item>A <see cref="Retrier"/> checks the filter again if the row changes, and journals the job's key.</item>
 /// </list>
 /// </remarks>
 internal sealed class BatchActions(
@@ -43,7 +43,7 @@ internal sealed class BatchActions(
 
     /// <summary>
     /// A retry is admitted by its tenant's fuel before it has used any, and then waits in line with the tenant's
-    /// deploys and searches. So only a few may be in progress.
+    /// deploys and plans. So only a few may be in progress.
     /// </summary>
     private const int MaxConcurrentRetries = 16;
 
@@ -73,17 +73,8 @@ internal sealed class BatchActions(
         // Someone may have dismissed a failure since it was selected.
         if (batch.Action == JobAction.Retry)
             listed.RemoveAll(program => !batch.AppliesTo(program, node.Clock.Now));
-        ILookup<bool, ListedProgram> byChecksItself = listed
-            .Where(program => rows.ContainsKey(program.Record.Instance))
-            .ToLookup(program => batch.Action == JobAction.Retry || ChecksItself(rows[program.Record.Instance]));
-        List<ListedProgram> onCopies = await selector
-            .FilterAsync(byChecksItself[false], CancellationToken.None)
-            .ConfigureAwait(false);
-        selector.ThrowIfExhausted();
-        HashSet<long> matching = [.. byChecksItself[true].Concat(onCopies).Select(program => program.Record.Instance)];
-        bool liftsSuspension =
-            batch.Action == JobAction.Resume && onCopies.Exists(one => one.Record.Suspension is not null);
-        if (liftsSuspension)
+        HashSet<long> matching = [.. listed.Select(program => program.Record.Instance)];
+        if (batch.Action == JobAction.Resume && listed.Exists(one => one.Record.Suspension is not null))
             await new ArchiveClient(tenant.Name, context)
                 .ResumeDeploymentsAsync(store, batch.Query.Deployment, import: null)
                 .ConfigureAwait(false);
@@ -210,8 +201,7 @@ internal sealed class BatchActions(
         };
         RetryOptions options = batch.RetryOptions with { IdempotencyKey = $"job {job.Description.Id}" };
         // A program that no longer matches is still searched for the key, because this job may have retried it.
-        string? where = matches ? batch.Where : Retrier.NoProgram;
-        Task<RetryResult?> retry = retrier.RetryAsync(row, options, where);
+        Task<RetryResult?> retry = retrier.RetryAsync(row, options, isExcluded: !matches);
         (JobOutcomeStatus status, string detail) = await OutcomeOfAsync(retry).ConfigureAwait(false);
         return Decided(program, status, detail);
 

@@ -15,8 +15,6 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
     /// <summary>The instances of the programs that were named; null for any.</summary>
     public long[]? Instances { get; init; }
 
-    public string? Where { get; init; }
-
     public string Function { get; init; } = "";
 
     public byte[] Arguments { get; init; } = [];
@@ -30,7 +28,7 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
     [JsonIgnore]
     public RetryOptions RetryOptions => new() { Waiting = Waiting, RepeatStep = RepeatStep };
 
-    /// <summary>Finds the programs that match the indexed filters, without most of those to leave alone.</summary>
+    /// <summary>Finds the programs that match the filters, without most of those to leave alone.</summary>
     [JsonIgnore]
     public ProgramQuery Candidates =>
         Action switch
@@ -46,13 +44,11 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
 
     /// <summary>Whether the batch takes every candidate, so that the catalog can count its programs.</summary>
     [JsonIgnore]
-    public bool TakesAllCandidates =>
-        Where is null && Action is JobAction.Delete or JobAction.Terminate or JobAction.Call;
+    public bool TakesAllCandidates => Action is JobAction.Delete or JobAction.Terminate or JobAction.Call;
 
     /// <summary>Whether a program can stop matching by running.</summary>
     [JsonIgnore]
-    public bool DependsOnState =>
-        Where is not null || Query is { Labels.Count: > 0 } or { Status: not null } or { WaitingAt: not null };
+    public bool DependsOnState => Query is { Labels.Count: > 0 } or { Status: not null } or { WaitingAt: not null };
 
     public static BatchDefinition Parse(byte[] stored) => JsonSerializer.Deserialize<BatchDefinition>(stored)!;
 
@@ -115,7 +111,6 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
             Function = Function,
             Arguments = Arguments,
             IsExcluded = isExcluded,
-            Filter = Where,
             Labels = [.. LabelTexts()],
             Status = Query.Status
                 is ProgramStatus.Failed
@@ -147,7 +142,6 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
             Query.CreatedBefore is { } before ? $"created before {Format(before)}" : null,
             Query.HasFailure ? "with failures" : null,
             Query.HasRejectedUpgrade ? "with a rejected upgrade" : null,
-            Where is null ? null : $"where {Where}",
             RepeatStep ? "repeating steps" : null,
         ];
         string text = string.Join(", ", parts.OfType<string>());

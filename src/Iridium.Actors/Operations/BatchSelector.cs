@@ -10,30 +10,11 @@ internal sealed class BatchSelector(string tenant, ClientContext context, BatchD
         requiresAnswers: isExact && ProgramLister.NeedsNodes(batch.Candidates)
     );
 
-    private readonly ProgramSearch? _search = batch.Where is { } filter
-        ? new ProgramSearch(tenant, context, filter, new SearchOptions())
-        : null;
-
     /// <param name="Selected">The programs that the batch takes.</param>
     /// <param name="Candidates">All programs that were read, of which there is at least one.</param>
     public sealed record Page(IReadOnlyList<ListedProgram> Selected, IReadOnlyList<ListedProgram> Candidates)
     {
         public string Last => Candidates[^1].Record.Id.Name;
-    }
-
-    /// <summary>What the filter has used and found so far; null if the batch has none.</summary>
-    public SearchProgress? Search => _search?.Progress;
-
-    /// <summary>Whether the filter has used up its budget, so that some programs were not examined.</summary>
-    public bool IsExhausted => Search is { Status: not SearchStatus.Running };
-
-    /// <exception cref="JobException">The filter has used up its budget.</exception>
-    public void ThrowIfExhausted()
-    {
-        if (IsExhausted)
-            throw new JobException(
-                $"The filter ran out of fuel or bytes at '{Search!.Last}'. Check that it does not loop."
-            );
     }
 
     public Task<long> CountCandidatesAsync(CancellationToken cancellationToken) =>
@@ -49,17 +30,10 @@ internal sealed class BatchSelector(string tenant, ClientContext context, BatchD
             .ConfigureAwait(false);
         if (candidates.Count == 0)
             return null;
-        IEnumerable<ListedProgram> applicable = candidates.Where(program => batch.AppliesTo(program, context.Now));
-        return new Page(await FilterAsync(applicable, cancellationToken).ConfigureAwait(false), candidates);
+        return new Page(candidates.FindAll(program => batch.AppliesTo(program, context.Now)), candidates);
     }
 
-    /// <summary>Returns those of some programs that match the indexed filters now.</summary>
+    /// <summary>Returns those of some programs that match the filters now.</summary>
     public ValueTask<List<ListedProgram>> ReadAgainAsync(long[] instances) =>
         _lister.ListAsync(batch.Candidates with { Instances = instances }, CancellationToken.None).ToListAsync();
-
-    /// <summary>Returns the programs for whose copies the Python filter is true.</summary>
-    public Task<List<ListedProgram>> FilterAsync(
-        IEnumerable<ListedProgram> programs,
-        CancellationToken cancellationToken
-    ) => _search?.FilterAsync([.. programs], cancellationToken) ?? Task.FromResult(programs.ToList());
 }

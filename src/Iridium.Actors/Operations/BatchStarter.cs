@@ -33,7 +33,7 @@ internal sealed class BatchStarter(string tenant, ClientContext context, Cancell
                 .CheckAsync(owner, batch.Action == JobAction.Retry ? StorageNeed.Repair : StorageNeed.NewWork)
                 .ConfigureAwait(false);
         string deployment = batch.Query.Deployment!;
-        ListedProgram? newest = await FindNewestAsync(definition).ConfigureAwait(false);
+        ListedProgram? newest = await FindNewestAsync(deployment).ConfigureAwait(false);
         long total = await new BatchSelector(tenant, context, definition)
             .CountCandidatesAsync(cancellationToken)
             .ConfigureAwait(false);
@@ -72,17 +72,14 @@ internal sealed class BatchStarter(string tenant, ClientContext context, Cancell
     public async Task<BatchPreview> PreviewAsync(Batch batch, bool dryRun)
     {
         BatchDefinition definition = await DefineAsync(batch).ConfigureAwait(false);
-        await FindNewestAsync(definition).ConfigureAwait(false);
         var selector = new BatchSelector(tenant, context, definition);
         bool hasTrials = dryRun && batch.Action is JobAction.Call or JobAction.Retry;
         int wanted = hasTrials ? MaxTrials : SampleSize;
         List<ListedProgram> first = [];
         long count = 0;
         string? after = null;
-        while (!selector.IsExhausted)
+        while (await selector.ReadAsync(after, PageSize, cancellationToken).ConfigureAwait(false) is { } page)
         {
-            if (await selector.ReadAsync(after, PageSize, cancellationToken).ConfigureAwait(false) is not { } page)
-                break;
             after = page.Last;
             count += page.Selected.Count;
             first.AddRange(page.Selected.Take(wanted - first.Count));
@@ -95,12 +92,8 @@ internal sealed class BatchStarter(string tenant, ClientContext context, Cancell
         List<JobOutcome> trials = [];
         foreach (ListedProgram program in hasTrials ? first : [])
             trials.Add(await TryAsync(definition, program.Record).ConfigureAwait(false));
-        SearchProgress? search = selector.Search;
-        if (search is { Status: SearchStatus.Running })
-            search = search with { Status = SearchStatus.Completed, Candidates = search.Examined };
         return new BatchPreview(count, [.. first.Take(SampleSize).Select(program => program.Description)])
         {
-            Search = search,
             Trials = [.. trials],
         };
     }
@@ -131,8 +124,6 @@ internal sealed class BatchStarter(string tenant, ClientContext context, Cancell
         };
         if (mistake is not null)
             throw new ArgumentException(mistake, nameof(batch));
-        if (batch.Where is not null)
-            ProgramSearch.ValidateFilter(batch.Where, nameof(batch));
         IridiumJobs.ValidateRate(batch.Rate, nameof(batch));
         if (batch.IdempotencyKey is { } key)
             Names.ValidateNonEmpty(key, nameof(batch), "idempotency key");
@@ -187,7 +178,6 @@ internal sealed class BatchStarter(string tenant, ClientContext context, Cancell
         return new BatchDefinition(batch.Action, query)
         {
             Instances = batch.Programs is null ? null : [.. instances],
-            Where = batch.Where,
             Function = batch.Function ?? "",
             Arguments = arguments,
             Skip = batch.Skip,
@@ -196,21 +186,10 @@ internal sealed class BatchStarter(string tenant, ClientContext context, Cancell
         };
     }
 
-    /// <summary>Returns the deployment's latest program, and compiles the filter for it.</summary>
-    /// <exception cref="Palladium.InvalidScriptException">The filter has errors.</exception>
-    private async Task<ListedProgram?> FindNewestAsync(BatchDefinition definition)
-    {
-        var query = new ProgramQuery { Deployment = definition.Query.Deployment, Order = ProgramOrder.Newest };
-        ListedProgram? newest = await new ProgramLister(tenant, context)
-            .ListAsync(query, cancellationToken)
-            .FirstOrDefaultAsync(cancellationToken)
-            .ConfigureAwait(false);
-        if (newest is not null)
-            await new BatchSelector(tenant, context, definition)
-                .FilterAsync([newest], cancellationToken)
-                .ConfigureAwait(false);
-        return newest;
-    }
+    private ValueTask<ListedProgram?> FindNewestAsync(string deployment) =>
+        new ProgramLister(tenant, context)
+            .ListAsync(new ProgramQuery { Deployment = deployment, Order = ProgramOrder.Newest }, cancellationToken)
+            .FirstOrDefaultAsync(cancellationToken);
 
     private async Task<JobOutcome> TryAsync(BatchDefinition definition, ProgramRecord program)
     {
@@ -219,7 +198,7 @@ internal sealed class BatchStarter(string tenant, ClientContext context, Cancell
         {
             RetryOptions options = definition.RetryOptions with { DryRun = true };
             var retrier = new Retrier(context, node, store, cancellationToken) { IsOfBatch = true };
-            Task<RetryResult?> retry = retrier.RetryAsync(program, options, where: null);
+            Task<RetryResult?> retry = retrier.RetryAsync(program, options);
             (JobOutcomeStatus status, string detail) = await BatchActions.OutcomeOfAsync(retry).ConfigureAwait(false);
             return Outcome(status, detail);
         }

@@ -67,7 +67,6 @@ internal sealed class BatchStep(JobRecord job, ClientContext context, NodeServic
         BatchSelector.Page? page = await selector
             .ReadAsync(job.After, size, CancellationToken.None)
             .ConfigureAwait(false);
-        selector.ThrowIfExhausted();
         if (page is null)
             return null;
         int others = page.Candidates.Count - page.Selected.Count;

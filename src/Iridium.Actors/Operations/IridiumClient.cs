@@ -504,37 +504,6 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     ) =>
         new ProgramLister(tenant, context).ListAsync(Validate(query), cancellationToken).Select(one => one.Description);
 
-    /// <summary>Finds the programs for which a Python expression is true. It needs no index.</summary>
-    /// <remarks>
-    /// The expression sees a program's variables as a query does. It runs on copies in the tenant's worker, so it
-    /// activates and changes nothing. A program for which it raises an exception does not match. The search proceeds
-    /// only as it is enumerated, and its last update says whether it has run out of its budget.
-    /// </remarks>
-    /// <param name="filter">The expression, such as <c>status == "placed" and cents &gt; 10000</c>.</param>
-    /// <param name="query">Selects the programs to examine, by indexes.</param>
-    /// <param name="options">The budget.</param>
-    /// <param name="cancellationToken">Cancels the search.</param>
-    /// <exception cref="Palladium.InvalidScriptException">The filter is not one valid expression.</exception>
-    /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
-    public IAsyncEnumerable<SearchUpdate> SearchProgramsAsync(
-        string filter,
-        ProgramQuery? query = null,
-        SearchOptions? options = null,
-        CancellationToken cancellationToken = default
-    )
-    {
-        ProgramSearch.ValidateFilter(filter, nameof(filter));
-        options ??= new SearchOptions();
-        if (options.MaxFuel <= 0 || options.MaxBytes <= 0)
-            throw new ArgumentOutOfRangeException(nameof(options), "The fuel and the bytes must be above zero.");
-        if (options.Variables.Count > SearchOptions.MaxVariables || options.Variables.Any(name => name is null))
-            throw new ArgumentException(
-                $"A search can show up to {SearchOptions.MaxVariables} variables.",
-                nameof(options)
-            );
-        return new ProgramSearch(tenant, context, filter, options).RunAsync(Validate(query), cancellationToken);
-    }
-
     public Task<long> CountProgramsAsync(ProgramQuery? query = null, CancellationToken cancellationToken = default) =>
         new ProgramLister(tenant, context).CountAsync(Validate(query), cancellationToken);
 

@@ -28,14 +28,13 @@ internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridi
         Starter(cancellationToken).StartAsync(batch);
 
     /// <summary>
-    /// Counts the programs that a batch would act on, and changes nothing. The fuel that it uses is charged to the
+    /// Counts the programs that a batch would act on, and changes nothing. The fuel of a dry run is charged to the
     /// tenant.
     /// </summary>
     /// <param name="batch">The action and the filter.</param>
     /// <param name="dryRun">Whether to also try a call or a retry on copies of the programs.</param>
     /// <param name="cancellationToken">Cancels the preview.</param>
     /// <exception cref="ArgumentException">The batch is incomplete or contradictory.</exception>
-    /// <exception cref="Palladium.InvalidScriptException"><see cref="Batch.Where"/> has errors.</exception>
     /// <exception cref="ProgramNotFoundException">There is no such deployment.</exception>
     public Task<BatchPreview> PreviewAsync(
         Batch batch,

@@ -71,12 +71,12 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             cancellationToken
         );
 
-    public static void CheckExpression(string expression, string kind = "query")
+    public static void CheckExpression(string expression)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(expression);
         if (expression.Length > QueryCompiler.MaxCharacters)
             throw new PayloadTooLargeException(
-                $"The {kind} has {expression.Length:N0} characters; the limit is "
+                $"The query has {expression.Length:N0} characters; the limit is "
                     + $"{QueryCompiler.MaxCharacters:N0}. Move it into a function of the program."
             )
             {
@@ -304,7 +304,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         string retried = options.Call?.ToString() ?? $"the {(options.Waiting ? "waiting calls" : "failure")} of {id}";
         if (!options.Again)
         {
-            Task<RetryResult?> retrying = retrier.RetryAsync(record, options, where: null);
+            Task<RetryResult?> retrying = retrier.RetryAsync(record, options);
             if (!options.DryRun)
                 retrying = context.Audit.RecordAsync(
                     id.Tenant,

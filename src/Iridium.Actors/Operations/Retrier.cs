@@ -27,9 +27,6 @@ internal sealed class Retrier(
     CancellationToken cancellationToken
 )
 {
-    /// <summary>The filter by which a retry only finds an earlier one with the same idempotency key.</summary>
-    public const string NoProgram = "False";
-
     /// <summary>The most programs that one retry examines.</summary>
     private const int MaxPrograms = 100;
 
@@ -51,15 +48,15 @@ internal sealed class Retrier(
     /// <inheritdoc cref="RetryOrder.IsOfBatch"/>
     public bool IsOfBatch { get; init; }
 
-    /// <param name="where">A Python expression that the program's variables must satisfy; null for none.</param>
-    /// <returns>Null if the program does not satisfy it, or <see cref="Matches"/>.</returns>
+    /// <param name="isExcluded">See <see cref="RetryOrder.IsExcluded"/>.</param>
+    /// <returns>Null if the program is excluded, or fails <see cref="Matches"/>.</returns>
     /// <exception cref="RetryRejectedException">The retry is not safe.</exception>
-    public async Task<RetryResult?> RetryAsync(ProgramRecord program, RetryOptions options, string? where)
+    public async Task<RetryResult?> RetryAsync(ProgramRecord program, RetryOptions options, bool isExcluded = false)
     {
         var order = new RetryOrder(RetryMode.Resume, options.Call?.Key)
         {
             IdempotencyKey = options.IdempotencyKey,
-            Filter = where,
+            IsExcluded = isExcluded,
             IsWaiting = options.Waiting,
             Run = options.Run,
         };
@@ -91,7 +88,7 @@ internal sealed class Retrier(
                 throw new ProgramNotFoundException($"'{program.Id}' was deleted meanwhile.");
             program = current;
             if (Matches is not null && !await Matches().ConfigureAwait(false))
-                order = order with { Filter = NoProgram };
+                order = order with { IsExcluded = true };
         }
         throw RetryRules.Reject(program.Id, RetryRejection.ProgramContinued, "it keeps changing");
     }
@@ -121,7 +118,7 @@ internal sealed class Retrier(
         Trial trial = await TryAsync(program, order).ConfigureAwait(false);
         switch (trial.Verdict)
         {
-            case RetryVerdict.Unmatched when order.Filter is not null:
+            case RetryVerdict.Unmatched when order.IsExcluded:
                 return null;
             case RetryVerdict.Repeated repeated:
                 return RetryRules.ResultOf(program.Id, repeated.Summary, program.Origin.Version);

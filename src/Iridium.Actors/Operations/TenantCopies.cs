@@ -7,8 +7,8 @@ using Iridium.Actors.Tenants;
 namespace Iridium.Actors.Operations;
 
 /// <summary>
-/// Has a tenant's worker run copies of programs, for a plan, a retry, a search or a trial of a call. They run when the
-/// tenant has the fuel and the memory, as a program would, and the tenant pays for them.
+/// Has a tenant's worker run copies of programs, for a plan, a retry or a trial of a call. They run when the tenant has
+/// the fuel and the memory, as a program would, and the tenant pays for them.
 /// </summary>
 internal sealed class TenantCopies(string tenant, ClientContext context, CancellationToken cancellationToken)
 {

@@ -13,10 +13,7 @@ namespace Iridium.AspNetCore.Access;
 internal sealed class RequestAudit(AuditLog log, HttpContext context, IridiumCaller? caller)
 {
     /// <summary>The parameters whose values are Python.</summary>
-    private static readonly HashSet<string> Expressions = new(
-        ["where", "expression"],
-        StringComparer.OrdinalIgnoreCase
-    );
+    private static readonly HashSet<string> Expressions = new(["expression"], StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Whether the request's own entry is needed. Otherwise it is written at the debug level.</summary>
     public bool IsNotable { get; set; }

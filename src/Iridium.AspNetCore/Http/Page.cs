@@ -26,12 +26,10 @@ internal static class Page
         $"The size of the page, up to {MaxSize}. The default is {DefaultSize}."
     );
 
-    public static int SizeOf(ApiRequest request) => (int)(request.Number(Limit, 1, MaxSize) ?? DefaultSize);
-
     /// <param name="items">The list from the page's first item on.</param>
     public static async Task<Page<T>> TakeAsync<T>(ApiRequest request, IAsyncEnumerable<T> items, Func<T, string> keyOf)
     {
-        int limit = SizeOf(request);
+        long limit = request.Number(Limit, 1, MaxSize) ?? DefaultSize;
         List<T> page = [];
         long bytes = 0;
         await foreach (T item in items.WithCancellation(request.Cancellation))

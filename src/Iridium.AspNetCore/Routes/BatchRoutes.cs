@@ -13,8 +13,6 @@ internal sealed record BatchBody
 
     public required string Deployment { get; init; }
 
-    public string? Where { get; init; }
-
     public IReadOnlyList<string>? Programs { get; init; }
 
     public int? Version { get; init; }
@@ -119,7 +117,7 @@ internal static class BatchRoutes
     {
         bool dryRun = request.Flag(DryRun);
         Batch batch = await ReadAsync(request, body);
-        // The search has a budget of its own, and ends when the client disconnects.
+        // A dry run makes up to 1,000 trials, each with its own limits. It ends when the client disconnects.
         request.RemoveDeadline();
         return await request.Client.Jobs.PreviewAsync(batch, dryRun, request.Cancellation);
     }
@@ -128,9 +126,6 @@ internal static class BatchRoutes
     {
         JobAction action = ApiRequest.Choose(body.Action, "action", [.. Batch.Actions]);
         JobRoutes.RequireRoleFor(request, action);
-        // A filter can test any variable, and so reveal it.
-        if (body.Where is not null && !request.Caller.HasAny(IridiumRoles.Read))
-            throw ApiProblem.Forbidden("A batch with 'where' reads variables, so it also needs the role read.");
         if (action == JobAction.Call && body.Function is null)
             throw ApiProblem.BadRequest("A batch of calls needs a 'function'.");
         if (action != JobAction.Call && (body.Function is not null || body.Arguments is not null))
@@ -139,7 +134,6 @@ internal static class BatchRoutes
             await RequireFunctionAsync(request, body.Deployment, body.Function);
         return new Batch(action, ProgramFilters.Read(request, body))
         {
-            Where = body.Where,
             Programs = body.Programs,
             Function = body.Function,
             Arguments = body.Function is null ? [] : [new JsonArguments(body.Arguments ?? default)],

@@ -88,8 +88,6 @@ internal static class ProblemTable
         failure switch
         {
             ArgumentException and not ArgumentMismatchException => failure.Message.Split(" (Parameter '")[0],
-            InvalidScriptException { Errors: [{ File: "<query>" }, ..] } =>
-                "The filter is not a valid Python expression.",
             InvalidScriptException invalid => $"The source has {invalid.Errors.Length} error(s). Nothing was changed.",
             InvalidResultException => $"The result cannot be converted to JSON. {failure.Message}",
             _ => failure.Message,

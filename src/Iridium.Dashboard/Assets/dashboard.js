@@ -88,7 +88,6 @@
     if (reveal) revealLine();
     // A list that the user has paged through stays as it is.
     await Promise.all([...document.querySelectorAll('details[open][data-source]')].filter(node => reveal || !(node.paged || 'once' in node.dataset)).map(loadChildren));
-    continueSearch();
     await loadParts();
   }
 
@@ -101,38 +100,6 @@
       if (response?.ok) morph(part, page.body);
       part.isTaken = !!response?.ok && 'once' in part.dataset;
     }
-  }
-
-  let search = 0;
-
-  /** Appends the further slices of a search, until it ends, the user stops it, or it has found enough rows. */
-  async function continueSearch() {
-    const ticket = ++search, rows = () => document.querySelectorAll('#programs tbody tr').length, enough = rows() + 100;
-    for (let link; (link = document.querySelector('[data-continue]')) && rows() < enough;) {
-      setSearching(true);
-      const { page } = await request(link.href);
-      if (ticket !== search || !link.isConnected) return;
-      if (!page) return setSearching(false);
-      if (!page.getElementById('progress')) return document.getElementById('progress').replaceWith(page.querySelector('.notice'));
-      document.getElementById('progress').replaceWith(page.getElementById('progress'));
-      const body = document.querySelector('#programs tbody');
-      if (body) body.append(...page.querySelectorAll('#programs tbody tr'));
-      else document.getElementById('programs').replaceWith(page.getElementById('programs'));
-    }
-  }
-
-  function setSearching(isSearching) {
-    document.querySelector('[data-continue]').hidden = isSearching;
-    document.querySelector('[data-stop]').hidden = !isSearching;
-  }
-
-  /** Offers the variables of a listed program as completions of the last word of a field. */
-  async function complete(input) {
-    const { form, list } = input;
-    if (form.names?.source !== form.dataset.names) form.names = { source: form.dataset.names, reply: request(form.dataset.names) };
-    const { page } = await form.names.reply, word = input.value.match(/[\w.'"]*$/)[0], start = input.value.slice(0, input.value.length - word.length);
-    const names = [...page?.querySelectorAll('body > option') ?? []].filter(({ value }) => value.startsWith(word) && value !== word);
-    list.replaceChildren(...names.map(({ value, text }) => new Option(`${value} = ${text}`, start + value)));
   }
 
   /** Shows the period since the latest moment that had a time of day, in the browser's time zone. */
@@ -255,7 +222,6 @@
   const addressOf = form => `${form.getAttribute('action')}?${new URLSearchParams([...new FormData(form)].filter(([, value]) => value))}`;
 
   function filter(form) {
-    search++;
     if (form.checkValidity()) show(addressOf(form));
   }
 
@@ -308,14 +274,12 @@
 
   const filterSoon = debounce(filter, 150);
   document.addEventListener('input', ({ target }) => {
-    if (target.list?.id === 'names') complete(target);
-    else if ('choice' in target.dataset) showChosenFields();
+    if ('choice' in target.dataset) showChosenFields();
     else if (target.form?.hasAttribute('data-filter') && !('manual' in target.dataset)) filterSoon(target.form);
     // A preview is only valid for the call that it was made for.
     else if (target.form?.hasAttribute('data-batch-call')) document.getElementById('preview')?.remove();
     else if ('selectAll' in target.dataset) for (const box of document.querySelectorAll('.select [name]')) box.checked = target.checked;
   });
-  document.addEventListener('focusin', ({ target }) => { if (target.list?.id === 'names') complete(target); });
   document.addEventListener('change', ({ target }) => { if (target.dataset.seek) step({ href: `${target.dataset.seek}&at=${target.value}` }); });
   document.addEventListener('toggle', ({ target }) => { if (target.open && target.dataset.source) loadChildren(target); }, true);
   window.addEventListener('popstate', () => show(location.href, { reveal: true }));
@@ -339,12 +303,6 @@
       if (details) details.paged = true;
       else main().dataset.live = false;
       if (page) more.parentElement.replaceWith(...page.body.childNodes);
-    } else if (event.target.closest('[data-continue]')) {
-      event.preventDefault();
-      continueSearch();
-    } else if (event.target.closest('[data-stop]')) {
-      search++;
-      setSearching(false);
     } else if (event.target.closest('[data-copy]')) {
       await copy(event.target.closest('[data-copy]'));
     } else if (event.target.closest('.toast') && getSelection().isCollapsed) {
@@ -370,7 +328,6 @@
     // The address of a command, such as "the latest failure", becomes that of the place that it led to.
     const place = document.querySelector('[data-place]');
     if (place) history.replaceState(null, '', place.dataset.place);
-    continueSearch();
     loadParts();
     refreshAfter(2000);
     follow();

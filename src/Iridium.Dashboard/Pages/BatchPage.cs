@@ -122,18 +122,11 @@ internal static class BatchPage
                 "A batch needs an action and a deployment. Start from the list of programs."
             );
         visit.RequireRoleFor(action);
-        // A filter can test any variable, and so reveal it.
-        if (filter.Where is not null)
-            visit.Require(
-                IridiumRoles.Read,
-                "A batch with a condition reads variables, so it also needs the role read."
-            );
         string[] selected = [.. visit.Context.Request.Query["program"].OfType<string>()];
         if (ProgramActions.JsonOrText(visit.Text("arguments") ?? "[]") is not JsonArray arguments)
             throw new BadHttpRequestException("The arguments must be a JSON array, such as [\"tea\", 2].");
         return new Batch(action, filter.Query)
         {
-            Where = filter.Where,
             Programs = selected.Length == 0 ? null : selected,
             Function = visit.Text("function"),
             Arguments = visit.Text("function") is null
@@ -168,14 +161,13 @@ internal static class BatchPage
     private static async Task<Html> PreviewAsync(Visit visit, ProgramFilter filter, Batch batch)
     {
         BatchPreview preview = await visit.Client.Jobs.PreviewAsync(batch, dryRun: false, visit.Cancellation);
-        bool isPartial = preview.Search is { Status: not SearchStatus.Completed };
-        string count = $"{(isPartial ? "at least " : "")}{Count(preview.Count, "program")}";
+        string count = Count(preview.Count, "program");
         Html back = LinkButton(visit.Link("programs", filter.Parameters()), "Show the list");
-        if (preview.Count == 0 && !isPartial)
+        if (preview.Count == 0)
             return $"""<section class="card">{Empty($"No program matches.")}</section><div class="row">{back}</div>""";
         Html table = Table(
             preview.Sample,
-            $"The search has found none yet.",
+            None,
             new("Name", program => ProgramLink(visit, program.Id.Name)),
             new("Status", program => Status(program.Status)),
             new("~Detail", program => DetailOf(visit, program), "grow muted")

@@ -15,7 +15,6 @@ internal sealed class ProgramFilter(Visit visit)
         "parent",
         "failed",
         "since",
-        "where",
     ];
 
     public ProgramQuery Query { get; } =
@@ -32,9 +31,6 @@ internal sealed class ProgramFilter(Visit visit)
             HasFailure = visit.Text("failed") is not null,
             CreatedSince = visit.Text("since") is { } since ? Period.Parse(since).Since : null,
         };
-
-    /// <summary>The Python expression; null if there is none.</summary>
-    public string? Where => string.IsNullOrWhiteSpace(visit.Text("where")) ? null : visit.Text("where");
 
     public bool IsEmpty => !Parameters().Any();
 
@@ -73,7 +69,6 @@ internal sealed class ProgramFilter(Visit visit)
             ("parent", $"Started by {Query.Parent}"),
             ("failed", "Has failed at some time"),
             ("since", $"Created since {visit.Text("since")}"),
-            ("where", $"Where {Where}"),
         ];
         return [.. all.Where(one => visit.Text(one.Name) is not null)];
     }

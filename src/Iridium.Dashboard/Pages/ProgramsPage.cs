@@ -1,22 +1,17 @@
-using System.Collections.Immutable;
-using Iridium.Palladium;
 using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
 
-/// <summary>
-/// The list of programs with its totals. It reads only indexes, unless it is asked for variables or searches by them.
-/// </summary>
+/// <summary>The list of programs with its totals. It reads only indexes.</summary>
 internal sealed class ProgramsPage(Visit visit)
 {
     /// <summary>Keeps the filter from listing every deployment of a large tenant on each request.</summary>
     private const int MaxDeploymentChoices = 200;
 
     /// <summary>The filters that the form has fields for.</summary>
-    private static readonly string[] Fields = ["deployment", "prefix", "label", "where"];
+    private static readonly string[] Fields = ["deployment", "prefix", "label"];
 
     private readonly ProgramFilter _filter = new(visit);
-    private readonly SearchView _search = new(visit);
 
     private ProgramQuery Query => _filter.Query;
 
@@ -30,32 +25,16 @@ internal sealed class ProgramsPage(Visit visit)
 
     public static Task<Html> RenderAsync(Visit visit) => new ProgramsPage(visit).RenderAsync();
 
-    /// <summary>Renders the variables of one of the listed programs, which the script offers as completions.</summary>
-    public static async Task<Html> RenderNamesAsync(Visit visit)
-    {
-        ProgramDescription? sample = await visit
-            .Client.ListProgramsAsync(new ProgramFilter(visit).Query, visit.Cancellation)
-            .Take(PageSize)
-            .FirstOrDefaultAsync(program => program.IsDurable, visit.Cancellation);
-        if (sample is null)
-            return None;
-        VariablePage page = await new VariablesView(visit, sample).ReadAsync(new VariableQuery());
-        return Each(
-            page.Variables.Where(variable => variable.Type is not ("module" or "function" or "type")),
-            variable => $"""<option value="{variable.Name}">{variable.Value}</option>"""
-        );
-    }
-
     private async Task<Html> RenderAsync()
     {
         ProgramQuery anyStatus = Query with { Status = null };
         Task<ProgramSummary> counting = visit.Client.SummarizeProgramsAsync(anyStatus, visit.Cancellation);
-        Task<Html> listing = ResultsAsync();
+        Task<Html> listing = PageAsync(Query with { After = visit.Text("after"), Order = Order });
         await Task.WhenAll(counting, listing);
         var summary = new SummaryView(visit, Query, await counting, (status, line) =>
             visit.LinkWith(("status", status), ("waiting", line))
         );
-        bool showsLines = Query is { WaitingAt: null, Status: null or ProgramStatus.Waiting } && _filter.Where is null;
+        bool showsLines = Query is { WaitingAt: null, Status: null or ProgramStatus.Waiting };
         Html lines = showsLines ? await summary.RenderLinesAsync() : None;
         Html removable = Each(
             (await _filter.DescribeAsync()).Where(one => one.Name != "status" && !Fields.Contains(one.Name)),
@@ -65,43 +44,20 @@ internal sealed class ProgramsPage(Visit visit)
             _filter.IsEmpty && visit.Text("after") is null
                 ? [.. (await visit.Client.ListScriptsAsync(visit.Cancellation)).Scripts.TakeLast(PageSize)]
                 : [];
-        Html statuses = _filter.Where is null ? summary.RenderStatuses(isFilter: true) : None;
         Html content = $"""
             <h1>Programs</h1>{await FormAsync()}
-            <div class="row totals">{removable}{statuses}</div>
+            <div class="row totals">{removable}{summary.RenderStatuses(isFilter: true)}</div>
             <div>{When(!lines.IsEmpty, $"""<ul class="card list lines">{lines}</ul>""")}</div>
             <div>{await listing}</div>
             {(scripts.Length > 0 ? Card("Unnamed scripts", Rows(scripts, None, isSelectable: false)) : None)}
             """;
-        // Variables are read from copies, whose fuel the tenant pays for, so they are read only when the user asks.
-        bool isLive = _filter.Where is null && _search.Variables.Length == 0;
-        return Layout.Render(visit, "Programs", "programs", content, isLive);
-    }
-
-    private async Task<Html> ResultsAsync()
-    {
-        ProgramQuery query = Query with { After = visit.Text("after"), Order = Order };
-        try
-        {
-            if (_filter.Where is not { } where)
-                return await PageAsync(query);
-            await _search.SearchAsync(where, query);
-            Html empty = $"{(_search.IsComplete ? "No program matches." : "No program has matched yet.")}";
-            return $"{_search.RenderProgress()}{Listing(_search.Matches, empty)}";
-        }
-        catch (InvalidScriptException invalid)
-        {
-            visit.SetStatus(StatusCodes.Status422UnprocessableEntity);
-            return Problem("The filter is not a valid Python expression.", invalid.Message);
-        }
+        return Layout.Render(visit, "Programs", "programs", content, isLive: true);
     }
 
     private async Task<Html> PageAsync(ProgramQuery query)
     {
         IAsyncEnumerable<ProgramDescription> list = visit.Client.ListProgramsAsync(query, visit.Cancellation);
         (List<ProgramDescription> programs, Html pager) = await ReadPageAsync(visit, list, PageSize, query.PositionOf);
-        if (_search.Variables.Length > 0)
-            await _search.ReadValuesAsync(query, PageSize);
         Html empty = _filter.IsEmpty
             ? $"""
                 There are no programs yet.
@@ -114,7 +70,7 @@ internal sealed class ProgramsPage(Visit visit)
     private Html Listing(List<ProgramDescription> programs, Html empty)
     {
         // A batch acts on one deployment. A complete list that has only one needs no filter for it.
-        bool isWhole = _filter.Where is null && visit.Text("after") is null && programs.Count < PageSize;
+        bool isWhole = visit.Text("after") is null && programs.Count < PageSize;
         string[] listed = [.. programs.Select(program => program.Deployment).Distinct()];
         string? deployment = Query.Deployment ?? (isWhole && listed is [{ Length: > 0 } only] ? only : null);
         Html actions =
@@ -138,21 +94,15 @@ internal sealed class ProgramsPage(Visit visit)
             $"""<option value="{name}" {When(name == Query.Deployment, $"selected")}>{name}</option>"""
         );
         return $"""
-            <form class="filters" action="programs" data-filter role="search"
-              data-names="{visit.Link("names", _filter.Parameters(except: "where"))}">
+            <form class="filters" action="programs" data-filter role="search">
               <label>Deployment <select name="deployment"><option value="">All</option>{choices}</select></label>
               <label>Name <input type="search" name="prefix" value="{Query.NamePrefix}" placeholder="Starts with"
                 autocomplete="off"></label>
               <label>Label <input name="label" value="{visit.Text("label")}" placeholder="customer=ada"
                 pattern="[\w.\-]+=.*" title="A name and a value, such as customer=ada" autocomplete="off"
                 data-manual></label>
-              <label class="grow">Where, in Python <input class="code" name="where" value="{_filter.Where}" list="names"
-                placeholder="status == &quot;placed&quot; and cents &gt; 10000" autocomplete="off" spellcheck="false"
-                data-manual></label>
-              <label>Variables as columns <input class="code" name="show" value="{visit.Text("show")}" list="names"
-                placeholder="status, cents" autocomplete="off" spellcheck="false" data-manual></label>
               <input type="hidden" name="order" value="{visit.Text("order")}"><button class="primary">Search</button>
-              <datalist id="names" data-keep></datalist>{_filter.HiddenFields(Fields)}
+              {_filter.HiddenFields(Fields)}
             </form>
             """;
     }
@@ -176,7 +126,6 @@ internal sealed class ProgramsPage(Visit visit)
             <div class="scroll"><table><thead><tr>{all}
               <th scope="col">{SortLink("Name", null, Order == ProgramOrder.Name ? "↑" : "")}</th>
               <th scope="col">Status</th>
-              {Each(_search.Variables, name => $"""<th scope="col"><code>{name}</code></th>""")}
               <th scope="col" class="wide">Version</th>
               {When(visit.SeesCluster, $"""<th scope="col" class="wide">Node</th>""")}
               <th scope="col" class="wide">{created}</th>
@@ -191,7 +140,6 @@ internal sealed class ProgramsPage(Visit visit)
     private Html Row(ProgramDescription program, bool isSelectable)
     {
         string name = program.Id.Name;
-        ImmutableArray<string> values = _search.Values.GetValueOrDefault(name, []);
         Html box = When(
             isSelectable,
             $"""
@@ -207,9 +155,6 @@ internal sealed class ProgramsPage(Visit visit)
         return $"""
             <tr data-path="{name}">{box}<td class="name"><a href="{visit.Link("program", program.Id)}">{name}</a></td>
               <td>{Status(program.Status)} <span class="muted wide">{program.WaitingAt?.ToString()}</span></td>
-              {Each(_search.Variables.Index(), one =>
-                $"<td><code>{values.ElementAtOrDefault(one.Index)}</code></td>"
-            )}
               <td class="wide">{(program.Version > 0 ? $"v{program.Version}" : "–")}</td>
               {When(visit.SeesCluster, $"""<td class="wide">{program.Node ?? "–"}</td>""")}
               <td class="wide">{Time(program.CreatedAt)}</td><td class="wide grow">{detail}</td></tr>

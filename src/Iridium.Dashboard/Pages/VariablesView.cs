@@ -25,7 +25,7 @@ internal sealed record VariablesView(
         return view.Items(query, await view.ReadAsync(query));
     }
 
-    public Task<VariablePage> ReadAsync(VariableQuery query)
+    private Task<VariablePage> ReadAsync(VariableQuery query)
     {
         if (Program is { IsDurable: false })
             return Visit.Program.BrowseVariablesAsync(query, Visit.Cancellation);

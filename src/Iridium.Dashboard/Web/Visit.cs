@@ -17,8 +17,8 @@ internal sealed record Visit(
     CancellationToken Cancellation
 )
 {
-    /// <summary>The parameters that say how far a list or a search has come.</summary>
-    private static readonly string[] Position = ["after", "from", "skip", "examined", "matched", "errors", "error"];
+    /// <summary>The parameters that say how far a list has come.</summary>
+    private static readonly string[] Position = ["after", "from", "skip"];
 
     public IridiumClient Client =>
         field ??= Context.RequestServices.GetRequiredService<IridiumClient>().ForTenant(Caller.Tenant);

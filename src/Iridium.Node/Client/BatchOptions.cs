@@ -128,20 +128,8 @@ internal sealed class BatchOptions(string action, string done)
         }
     }
 
-    private static async Task<Received<BatchPreview>> PreviewAsync(ClientSession session, BatchBody body, bool dryRun)
-    {
-        string path = ApiPath.WithQuery("/jobs/preview", ("dryRun", dryRun));
-        Received<BatchPreview> preview = await session.Api.PostAsync<BatchPreview>(path, body);
-        if (preview.Value.Search is not { } search)
-            return preview;
-        SearchPrinter.WarnOfErrors(session, search);
-        return search.Status == SearchStatus.Completed
-            ? preview
-            : throw session.Stopped(
-                $"the filter {SearchPrinter.DescribeExhaustion(search)}, and nothing was changed",
-                "check that the filter does not loop, or add other filters"
-            );
-    }
+    private static Task<Received<BatchPreview>> PreviewAsync(ClientSession session, BatchBody body, bool dryRun) =>
+        session.Api.PostAsync<BatchPreview>(ApiPath.WithQuery("/jobs/preview", ("dryRun", dryRun)), body);
 
     private bool HasFilterOrPace(ClientSession session) =>
         _filters.AreGiven(session) || session.Get(_noWait) || session.Get(_rate) is not null;

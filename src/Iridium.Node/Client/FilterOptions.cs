@@ -11,7 +11,6 @@ namespace Iridium.Node.Client;
 /// <summary>The options that select programs, for <c>ps</c> and for batches.</summary>
 internal sealed class FilterOptions
 {
-    private readonly TextOption _where = new("--where", "expression", HelpOf(ListRoutes.Where));
     private readonly ValueOption<string[]> _labels = new("--label", "name=value", HelpOf(ProgramFilters.Label));
     private readonly FlagOption _withFailures = new("--with-failures", HelpOf(ProgramFilters.HasFailure));
 
@@ -29,15 +28,13 @@ internal sealed class FilterOptions
         Add(ProgramFilters.CreatedBefore, "time");
     }
 
-    public Option[] All => [_where, .. _texts.Values, _labels, _withFailures];
-
-    public string? WhereOf(ClientSession session) => session.Get(_where);
+    public Option[] All => [.. _texts.Values, _labels, _withFailures];
 
     public bool AreGiven(ClientSession session) =>
         All.Any(option => session.Words.GetResult(option) is { Implicit: false } && option != _withFailures)
         || session.Get(_withFailures);
 
-    /// <summary>Returns the indexed filters as a query string; empty if there are none.</summary>
+    /// <summary>Returns the filters as a query string; empty if there are none.</summary>
     public string ToQuery(ClientSession session, string? deployment) =>
         ApiPath.WithQuery(
             "",
@@ -67,7 +64,6 @@ internal sealed class FilterOptions
             body[name] = session.Get(option);
         return body.Deserialize<BatchBody>(ClientJson.Options)! with
         {
-            Where = WhereOf(session),
             HasFailure = session.Get(_withFailures),
             Labels = labels.Count > 0 ? labels : null,
         };

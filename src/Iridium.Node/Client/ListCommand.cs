@@ -45,19 +45,13 @@ internal sealed class ListCommand
         "Print only the number of named programs in each status and at each waiting line"
     );
 
-    private readonly TextOption _show = new(
-        "--show",
-        "variables",
-        "Also print these variables of each named program, such as status,cents"
-    );
-
     public Command Create()
     {
         _sort.CompletionSources.Add(_ => Enum.GetNames<ProgramOrder>().Select(name => name.ToLowerInvariant()));
         return new ClientCommand(
             "ps",
             "List programs",
-            [_deployment, .. _filters.All, _sort, _after, _count, _summary, _show],
+            [_deployment, .. _filters.All, _sort, _after, _count, _summary],
             RunAsync
         );
     }
@@ -72,17 +66,6 @@ internal sealed class ListCommand
     public static async Task<long> CountAsync(ClientSession session, (string Name, object? Value) filter) =>
         (await session.Api.GetAsync<ProgramPage>(ApiPath.WithQuery("/programs", filter, ("limit", 1)))).Value.Total
         ?? 0;
-
-    private static async Task SummarizeAsync(ClientSession session, string filters, bool isSearch)
-    {
-        if (isSearch)
-            throw new UserErrorException(
-                "a summary does not read variables",
-                "--summary",
-                "leave out --where and --show, or use --count"
-            );
-        session.Print(await session.Api.GetAsync<ProgramSummary>($"/summary{filters}"), Describe);
-    }
 
     private static string Describe(ProgramSummary summary)
     {
@@ -102,25 +85,9 @@ internal sealed class ListCommand
             ("order", session.Get(_sort))
         );
         string? after = session.Get(_after);
-        string[] variables = session.Get(_show)?.Split(',', StringSplitOptions.TrimEntries) ?? [];
-        string? where = _filters.WhereOf(session) ?? (variables.Length > 0 ? "True" : null);
         if (session.Get(_summary))
         {
-            await SummarizeAsync(session, filters, isSearch: where is not null);
-            return;
-        }
-        if (where is not null)
-        {
-            string search = ApiPath.WithQuery(
-                $"/search{filters}",
-                ("where", where),
-                ("after", after),
-                ("show", session.Get(_show))
-            );
-            await new SearchPrinter(session, variables.Length == 0 ? Columns : Columns[..2], variables).RunAsync(
-                search,
-                session.Get(_count)
-            );
+            session.Print(await session.Api.GetAsync<ProgramSummary>($"/summary{filters}"), Describe);
             return;
         }
         if (session.Get(_count))

@@ -65,10 +65,8 @@ internal sealed class ProgressBar(TextWriter writer, int? columns, TimeProvider 
 
     public void Report(OperationProgress value) => Report(value.Completed, value.Total);
 
-    public void Dispose() => Erase();
-
-    /// <summary>Clears the line for other output. The next report draws it again.</summary>
-    public void Erase()
+    /// <summary>Clears the line for other output.</summary>
+    public void Dispose()
     {
         if (columns is not null && _shownAt is not null)
             writer.Write($"\r{EraseRest}");

@@ -4,8 +4,8 @@ using Iridium.Vm.Execution;
 namespace Iridium.Runtime.Programs;
 
 /// <summary>
-/// Runs the copies of programs that one request needs: a plan, a retry, a restore, a search or a trial of a call. It
-/// adds up their fuel, and stops when the request is cancelled. Nothing that a copy does leaves it.
+/// Runs the copies of programs that one request needs: a plan, a retry, a restore or a trial of a call. It adds up
+/// their fuel, and stops when the request is cancelled. Nothing that a copy does leaves it.
 /// </summary>
 /// <remarks>
 /// A copy first <i>replays</i>, and has only the inputs of its journal. Once it is activated it is <i>live</i>: it
@@ -23,9 +23,6 @@ internal sealed class CopyRunner(IEngine engine, CancellationToken cancellationT
 
     /// <summary>What each slice, and each other piece of work, counts beyond its own fuel.</summary>
     public int Overhead { get; set; }
-
-    /// <summary>The engine that does not count.</summary>
-    public IEngine Engine => engine;
 
     public CancellationToken Cancellation => cancellationToken;
 

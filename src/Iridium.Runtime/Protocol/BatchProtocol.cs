@@ -21,9 +21,6 @@ internal sealed record BatchRequest(long Job, BatchOperation Operation) : IReque
     /// <summary>Whether the node has found that the program no longer matches, and only needs the receipt.</summary>
     public bool IsExcluded { get; init; }
 
-    /// <summary>A Python expression that must be true; null for none.</summary>
-    public string? Filter { get; init; }
-
     /// <summary>The labels that the program must have, each as <c>name=value</c>.</summary>
     public string[] Labels { get; init; } = [];
 

@@ -1,7 +1,6 @@
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Runtime.Programs;
 using Iridium.Runtime.Protocol;
-using Iridium.Vm.Execution;
 using Iridium.Vm.Values;
 
 namespace Iridium.Runtime.Workers;
@@ -9,16 +8,11 @@ namespace Iridium.Runtime.Workers;
 /// <summary>
 /// Handles one <see cref="BatchRequest"/>. The program does not run between the check of the filter and the action.
 /// </summary>
-internal sealed class BatchRunner(ProgramRuntime runtime, ImageCache images, IEngine engine)
+internal sealed class BatchRunner(ProgramRuntime runtime)
 {
-    private readonly CopyRunner _copies = new(engine, CancellationToken.None);
-
-    /// <summary>The fuel that the filter has used.</summary>
-    public long Fuel => _copies.Fuel;
-
     /// <summary>Returns whether the check must see the outcome of the calls that the program has accepted.</summary>
     public static bool ReadsState(BatchRequest batch) =>
-        !batch.IsExcluded && (batch.Filter is not null || batch.Labels.Length > 0 || ReadsStatus(batch));
+        !batch.IsExcluded && (batch.Labels.Length > 0 || ReadsStatus(batch));
 
     /// <param name="stored">The receipt, if the store has one.</param>
     public IResponse Run(BatchRequest batch, CallResult? stored, DateTimeOffset now)
@@ -56,9 +50,7 @@ internal sealed class BatchRunner(ProgramRuntime runtime, ImageCache images, IEn
             && (batch.Status != ProgramStatus.Running || isServing || status == ProgramStatus.Running)
             && (batch.WaitingAt is null || place == batch.WaitingAt);
         string[] labels = ProgramLabels.Of((runtime.Execution.Current?.Machine as PythonMachine)?.Values).Split('\n');
-        if (!hasStatus || batch.Labels.Except(labels).Any())
-            return BatchReceipt.NoMatch;
-        return batch.Filter is null ? null : Evaluate(batch.Filter, now);
+        return hasStatus && !batch.Labels.Except(labels).Any() ? null : BatchReceipt.NoMatch;
     }
 
     /// <returns>A <see cref="BatchReceipt"/>, or <see cref="Busy"/> if nothing was done.</returns>
@@ -94,18 +86,5 @@ internal sealed class BatchRunner(ProgramRuntime runtime, ImageCache images, IEn
             runtime.Requests.OnCancel(call, stored: null);
         runtime.Tick(now);
         return new BatchReceipt(BatchVerdict.Done, calls.Length == 1 ? "1 call" : $"{calls.Length} calls");
-    }
-
-    private BatchReceipt? Evaluate(string filter, DateTimeOffset now)
-    {
-        var search = new Search(filter, [], MaxFuel: long.MaxValue, now);
-        SearchOutcome outcome = new FilterRunner(search, images, _copies).RunOn(runtime);
-        return outcome.Verdict switch
-        {
-            SearchVerdict.Match => null,
-            SearchVerdict.NoMatch => BatchReceipt.NoMatch,
-            SearchVerdict.OutOfFuel => new BatchReceipt(BatchVerdict.Failed, "The filter ran out of fuel."),
-            _ => new BatchReceipt(BatchVerdict.NoMatch, $"The filter failed: {outcome.Reason}"),
-        };
     }
 }

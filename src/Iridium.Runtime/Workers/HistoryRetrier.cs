@@ -82,7 +82,7 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
         string? key = request.Order.Mode == RetryMode.Resume ? request.Order.IdempotencyKey : null;
         if (key is not null && FindRetry(segments, key) is { } done)
             return new RetryVerdict.Repeated(new RetrySummary(done.Function, done.Call, done.Failure, false));
-        if (!Matches())
+        if (request.Order.IsExcluded)
             return new RetryVerdict.Unmatched();
         int oldest = FindOldest(segments);
         if (request.Order.Mode is RetryMode.ResumeForCaller or RetryMode.Examine)
@@ -110,14 +110,6 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
 
     private static RetryRecord? FindRetry(List<HistorySegment> segments, string key) =>
         segments.Select(segment => segment.FinalRestore?.Retry).LastOrDefault(retry => retry?.IdempotencyKey == key);
-
-    private bool Matches()
-    {
-        if (request.Order.Filter is not { } filter)
-            return true;
-        var search = new Search(filter, [request.History], MaxFuel, request.Now);
-        return new FilterRunner(search, images, copies).Run().Outcomes is [{ Verdict: SearchVerdict.Match }];
-    }
 
     private RetryRefusal NotFound(bool isWhole, bool hasFailure) =>
         (isWhole, hasFailure) switch

@@ -273,11 +273,7 @@ internal sealed class HostedProgram
         // A program that gets a call in every step would otherwise never be found between its calls.
         if (BatchRunner.ReadsState(batch))
             CatchUp(step);
-        var runner = new BatchRunner(_runtime, _images, _engine);
-        IResponse response = runner.Run(batch, stored, step.Now);
-        if (runner.Fuel > 0)
-            _observer.Note(new StepNotice.QueryRan(runner.Fuel));
-        return response;
+        return new BatchRunner(_runtime).Run(batch, stored, step.Now);
     }
 
     /// <summary>Lets the program run before the step's next request, if it may.</summary>

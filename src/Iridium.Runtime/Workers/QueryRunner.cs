@@ -102,7 +102,7 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ImageCache images, IEn
                     request.Expression,
                     out hasCompiled
                 );
-                _evaluation = Begin(query, runtime, () => _now, runtime.Limits.CallFuel);
+                _evaluation = Begin(query);
             }
             return _evaluation.Run(engine, _sliceFuel) is { } result ? new Returned(result) : null;
         }
@@ -131,31 +131,26 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ImageCache images, IEn
         }
     }
 
-    /// <summary>Begins to evaluate a query on a copy of a program's machine.</summary>
-    public static QueryEvaluation Begin(
-        CompiledQuery query,
-        ProgramRuntime program,
-        Func<DateTimeOffset> now,
-        long fuel
-    )
+    /// <summary>Begins to evaluate a query on a copy of the program's machine.</summary>
+    private QueryEvaluation Begin(CompiledQuery query)
     {
         var host = new QueryHost(
-            program.Host.ResultWithoutEffect,
-            request => Reply(program, request, now()),
-            fuel,
-            program.Limits.PayloadBytes
+            runtime.Host.ResultWithoutEffect,
+            Reply,
+            runtime.Limits.CallFuel,
+            runtime.Limits.PayloadBytes
         );
-        return new QueryEvaluation(query, program.Current.Python, host);
+        return new QueryEvaluation(query, runtime.Current.Python, host);
     }
 
     /// <remarks>The program's own random numbers are not used, because a query must not predict them.</remarks>
-    private static HostReply Reply(ProgramRuntime program, HostRequest request, DateTimeOffset now)
+    private HostReply Reply(HostRequest request)
     {
         if (request.Kind == HostRequestKind.Random)
             return new HostReply.Number((int)Random.Shared.NextInt64());
         // The time is not recorded, so only a copy of the clock advances.
-        var clock = new ProgramClock(program.Journal.Clock.Reading);
-        clock.Advance(now);
+        var clock = new ProgramClock(runtime.Journal.Clock.Reading);
+        clock.Advance(_now);
         return request.Kind == HostRequestKind.Clock ? clock.ReplyTo(request) : new HostReply.End();
     }
 }

@@ -48,8 +48,10 @@ internal sealed record RetryOrder(RetryMode Mode, string? Call = null)
     /// <summary>A retry that has been committed with this key is not repeated.</summary>
     public string? IdempotencyKey { get; init; }
 
-    /// <summary>A Python expression that the program's variables must satisfy.</summary>
-    public string? Filter { get; init; }
+    /// <summary>
+    /// Whether the program no longer matches its batch, so that only an earlier retry with the same key is looked for.
+    /// </summary>
+    public bool IsExcluded { get; init; }
 }
 
 /// <param name="Keys">Null if they are unknown.</param>
@@ -171,7 +173,7 @@ internal abstract record RetryVerdict : CopyResponse
 
     public sealed record Rejected(RetryRejection Reason, string Message, string? Difference) : RetryVerdict;
 
-    /// <summary>The program does not satisfy the filter.</summary>
+    /// <summary>The program is excluded, and has had no retry with the key.</summary>
     public sealed record Unmatched : RetryVerdict;
 
     /// <summary>The call's failure has gone to another program, with which its retry must begin.</summary>

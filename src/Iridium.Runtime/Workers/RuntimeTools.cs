@@ -9,8 +9,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Runtime.Workers;
 
 /// <summary>
-/// Answers the requests that concern no active program: those of deploys, plans, searches, restores, retries and the
-/// debugger.
+/// Answers the requests that concern no active program: those of deploys, plans, restores, retries and the debugger.
 /// </summary>
 internal sealed class RuntimeTools(ImageCache images, IEngine engine)
 {
@@ -63,7 +62,6 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
             ReadAnswers read => new BacktestRunner(images, copies).Read(read),
             RunBacktest backtest => new BacktestRunner(images, copies).Run(backtest),
             TryRetry retry => new HistoryRetrier(retry, images, copies).Run(),
-            Search search => new FilterRunner(search, images, copies).Run(),
             RunTests tests => new DraftTestRun(tests).Run(copies),
             FindPast find => new HistoryRestorer(find.History, images, copies).FindPast(find.Point),
             RestorePast restore => new HistoryRestorer(restore.History, images, copies).Restore(restore),

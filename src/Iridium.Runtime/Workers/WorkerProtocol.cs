@@ -264,42 +264,6 @@ internal sealed record RunTests(SourceData Source, HostInterface Host, RecordedL
 
 internal sealed record TestsRun(ImmutableArray<TestOutcome> Outcomes) : CopyResponse;
 
-/// <summary>Evaluates a filter on copies of programs, in order. The answer is <see cref="Searched"/>.</summary>
-/// <param name="MaxFuel">The fuel that the search has left.</param>
-internal sealed record Search(string Filter, ImmutableArray<RecordedHistory> Programs, long MaxFuel, DateTimeOffset Now)
-    : WorkerRequest
-{
-    /// <summary>A filter that needs more for one program probably loops, and ends its search.</summary>
-    public const long MaxFuelPerProgram = 50_000_000;
-
-    /// <summary>The variables whose values each match returns.</summary>
-    public ImmutableArray<string> Variables { get; init; } = [];
-}
-
-/// <param name="Outcomes">Those of the first programs, and at least one unless the filter has errors.</param>
-internal sealed record Searched(ImmutableArray<SearchOutcome> Outcomes) : CopyResponse
-{
-    public ImmutableArray<SourceError> Errors { get; init; } = [];
-}
-
-/// <param name="Reason">What went wrong; empty unless it is an error.</param>
-internal sealed record SearchOutcome(SearchVerdict Verdict, string Reason)
-{
-    /// <summary>It fills a cell of a table, and one answer has hundreds of outcomes.</summary>
-    public const int MaxReasonLength = 300;
-
-    /// <summary>For a match, the previews of <see cref="Search.Variables"/>, each no longer than a reason.</summary>
-    public ImmutableArray<string> Values { get; init; } = [];
-}
-
-internal enum SearchVerdict
-{
-    NoMatch,
-    Match,
-    Error,
-    OutOfFuel,
-}
-
 /// <summary>Computes a program's state at a point in its history. The answer is <see cref="PastFound"/>.</summary>
 internal sealed record FindPast(RecordedHistory History, RestorePoint Point) : WorkerRequest;
 

@@ -13,7 +13,7 @@ public sealed class BatchTests : IAsyncLifetime
         def place(amount):
             global cents
             cents = amount
-            label(status="open")
+            label(status="open", rest=str(cents % 3), size="large" if cents > 1 else "small")
         def pay():
             global paid
             paid = True
@@ -21,6 +21,7 @@ public sealed class BatchTests : IAsyncLifetime
         def note(text):
             if cents == 3: raise ValueError("no notes")
             notes.append(text)
+            label(status="noted")
             return len(notes)
         def state(): return f"{cents} {paid} {len(notes)}"
         def spread(): instance("order", f"z{cents}").place(0)
@@ -54,16 +55,18 @@ public sealed class BatchTests : IAsyncLifetime
     public async Task A_call_reaches_each_match_once_and_keeps_each_outcome()
     {
         await CreateTenantAsync(40);
-        Batch batch = Note with { Where = "cents % 3 == 0", IdempotencyKey = "first" };
+        Batch batch = Note with { Query = Labelled("rest", "0"), IdempotencyKey = "first" };
 
         BatchPreview preview = await Jobs.PreviewAsync(batch);
         JobDescription job = await Jobs.StartAsync(batch);
 
-        Assert.Equal((14, 10, 40), (preview.Count, preview.Sample.Length, preview.Search!.Examined));
+        Assert.Equal((14, 10), (preview.Count, preview.Sample.Length));
         Assert.Equal("Completed 13 1 0", await EndOfAsync(job));
         Assert.Equal(job.Id, (await Jobs.StartAsync(batch)).Id);
-        await Assert.ThrowsAsync<IdempotencyKeyConflictException>(() => Jobs.StartAsync(batch with { Where = "True" }));
-        Assert.Equal(("note", "where cents % 3 == 0"), (job.Function, (await Jobs.GetAsync(job.Id))!.Filter));
+        await Assert.ThrowsAsync<IdempotencyKeyConflictException>(() =>
+            Jobs.StartAsync(batch with { Query = Labelled("rest", "1") })
+        );
+        Assert.Equal(("note", "label rest=0"), (job.Function, (await Jobs.GetAsync(job.Id))!.Filter));
         Assert.Equal(
             [
                 new("order/0", JobOutcomeStatus.Succeeded, "1"),
@@ -114,33 +117,24 @@ public sealed class BatchTests : IAsyncLifetime
         await _tenant.SetLimitsAsync(new TenantLimits { MaxStoredBytes = 1 });
         await TestNode.Until(async () => await Record.ExceptionAsync(() => StateAsync(0)) is QuotaExceededException);
 
-        JobDescription job = await Jobs.StartAsync(new Batch(JobAction.Delete, Orders) { Where = "cents > 1" });
+        JobDescription job = await Jobs.StartAsync(new Batch(JobAction.Delete, Labelled("size", "large")));
 
         Assert.Equal("Completed 2 0 0", await EndOfAsync(job));
     }
 
     /// <summary>The payment comes after the step has found the order to match, and before its action.</summary>
     [Theory]
-    [InlineData(true, false)]
-    [InlineData(false, false)]
-    [InlineData(false, true)]
+    [InlineData(true)]
+    [InlineData(false)]
     [Trait("Category", "Long")]
-    public async Task An_order_that_is_paid_just_before_its_deletion_stays(bool isPassivated, bool byLabel)
+    public async Task An_order_that_is_paid_just_before_its_deletion_stays(bool isPassivated)
     {
         await StartAsync(3, passivates: isPassivated);
-        var batch = new Batch(JobAction.Delete, Orders) { Where = "not paid" };
-        if (byLabel)
-            batch = new Batch(
-                JobAction.Delete,
-                Orders with
-                {
-                    Labels = new Dictionary<string, string> { ["status"] = "open" },
-                }
-            );
+        var batch = new Batch(JobAction.Delete, Labelled("status", "open"));
         int payments = 0;
         _faults.After = operation =>
         {
-            // A passivated order is checked on a copy, and then its receipt is looked up. An active one is only listed.
+            // A passivated order is listed, and then its receipt is looked up. An active one is only listed.
             bool isChecked = isPassivated
                 ? operation.Keys is [var key] && key.EndsWith("-0", StringComparison.Ordinal)
                 : operation.Subject is ProgramQuery { Instances: not null };
@@ -163,7 +157,7 @@ public sealed class BatchTests : IAsyncLifetime
         _faults.After = operation =>
             operation.Commit is { Results.Count: > 0 } ? new TaskCompletionSource().Task : Task.CompletedTask;
 
-        JobDescription job = await Jobs.StartAsync(Note with { Where = "not notes" });
+        JobDescription job = await Jobs.StartAsync(Note with { Query = Labelled("status", "open") });
         await TestNode.Until(() => _store.Count("iridium_call") >= 3);
         await _node.CrashAsync();
         await _node.DisposeAsync();
@@ -197,10 +191,10 @@ public sealed class BatchTests : IAsyncLifetime
         Assert.Contains("CancelledError", cancelled.Message);
 
         Assert.Equal("Completed 0 1 0", await RunAsync(Note with { Programs = ["order/4", "order/none"] }));
-        Assert.Equal("Completed 1 0 0", await RunAsync(new Batch(JobAction.Resume, Orders) { Where = "cents < 5" }));
+        Assert.Equal("Completed 1 0 0", await RunAsync(new Batch(JobAction.Resume, Labelled("rest", "1"))));
         Assert.Equal("4 False 0", await StateAsync(4));
 
-        Assert.Equal("Completed 4 0 0", await RunAsync(new Batch(JobAction.Terminate, Orders) { Where = "cents > 1" }));
+        Assert.Equal("Completed 4 0 0", await RunAsync(new Batch(JobAction.Terminate, Labelled("size", "large"))));
         Assert.Equal(4, await Client.CountProgramsAsync(Orders with { Status = ProgramStatus.Terminated }));
         Assert.Equal(2, (await Jobs.PreviewAsync(new Batch(JobAction.Terminate, Orders))).Count);
         Assert.Empty((await _node.Cluster.VerifyStoreAsync()).Findings);
@@ -237,16 +231,11 @@ public sealed class BatchTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Category", "Long")]
-    public async Task A_bad_batch_is_rejected_and_a_filter_that_loops_fails_its_job()
+    public async Task A_bad_batch_is_rejected()
     {
         await CreateTenantAsync(1);
         var delete = new Batch(JobAction.Delete, Orders);
 
-        var invalid = await Assert.ThrowsAsync<InvalidScriptException>(() =>
-            Jobs.StartAsync(delete with { Where = "cents >" })
-        );
-        await Assert.ThrowsAsync<ArgumentException>(() => Jobs.StartAsync(delete with { Where = " " }));
         await Assert.ThrowsAsync<ArgumentException>(() => Jobs.StartAsync(delete with { Query = new() }));
         await Assert.ThrowsAsync<ArgumentException>(() =>
             Jobs.StartAsync(delete with { Action = JobAction.DeleteTenant })
@@ -256,20 +245,14 @@ public sealed class BatchTests : IAsyncLifetime
             Jobs.StartAsync(delete with { Query = new() { Deployment = "ordr" } })
         );
 
-        Assert.Equal(1, invalid.Errors[0].Line);
         Assert.Equal("Completed 0 0 0", await RunAsync(delete with { Programs = [] }));
-        await _tenant.SetLimitsAsync(new TenantLimits { MaxFuelPerCall = 100_000 });
-        Batch loops = delete with { Where = "all(True for _ in iter(int, 1))" };
-        Assert.Equal(SearchStatus.OutOfFuel, (await Jobs.PreviewAsync(loops)).Search!.Status);
-        Assert.Equal("Failed 0 0 0", await RunAsync(loops));
-        Assert.Contains("ran out of fuel", (await Jobs.ListAsync())[0].Error);
     }
 
     [Fact]
     public async Task A_cancelled_batch_stops_and_the_deletion_of_its_deployment_leaves_nothing_of_it()
     {
         await StartAsync(200);
-        JobDescription job = await Jobs.StartAsync(Note with { Where = "'secret-note' not in notes", Rate = 1 });
+        JobDescription job = await Jobs.StartAsync(Note with { Rate = 1 });
         await TestNode.Until(async () => (await Jobs.GetAsync(job.Id))!.Succeeded > 0);
 
         Assert.True(await Jobs.CancelAsync(job.Id));
@@ -362,6 +345,12 @@ public sealed class BatchTests : IAsyncLifetime
 
         Task UntilGoneAsync() => TestNode.Until(Program(0), program => program.Node is null);
     }
+
+    private static ProgramQuery Labelled(string name, string value) =>
+        Orders with
+        {
+            Labels = new Dictionary<string, string> { [name] = value },
+        };
 
     private ProgramHandle Program(int key) => Client.GetProgram("order", $"{key}");
 

@@ -7,11 +7,11 @@ namespace Iridium.Node.Tests.Client;
 public sealed class FleetCommandTests(DaemonTenant node) : IClassFixture<DaemonTenant>
 {
     private const string Order = """
-        import asyncio
+        import asyncio, iridium
         cents = 0
         async def place(amount):
             global cents
-            cents = amount
+            cents = amount; iridium.label(size="large" if amount > 5 else "small")
             if amount < 0: raise ValueError(f"{amount} is negative")
             await asyncio.Event().wait()
 
@@ -113,7 +113,7 @@ public sealed class FleetCommandTests(DaemonTenant node) : IClassFixture<DaemonT
     public async Task A_batch_shows_its_count_and_acts_only_when_it_is_confirmed()
     {
         await PlaceAsync("batch", 5, -1, 7, 9);
-        string[] delete = ["delete", "batch", "--where", "cents > 5"];
+        string[] delete = ["delete", "batch", "--label", "size=large"];
 
         Assert.Contains("add --yes to delete 2 programs", (await node.RunAsync(delete)).Failed(ExitCode.Usage));
         Assert.Matches(
@@ -121,7 +121,10 @@ public sealed class FleetCommandTests(DaemonTenant node) : IClassFixture<DaemonT
             await RunAsync([.. delete, "--dry-run"])
         );
         Assert.Contains("dry run", await RunAsync("delete", "batch/0", "--dry-run"));
-        Assert.Contains("cents >", (await node.RunAsync("delete", "batch", "--where", "cents >", "--yes")).Failed());
+        Assert.Contains(
+            "--where",
+            (await node.RunAsync("delete", "batch", "--where", "0", "--yes")).Failed(ExitCode.Usage)
+        );
         Assert.Contains(
             "needs a deployment",
             (await node.RunAsync("delete", "batch/0", "--all")).Failed(ExitCode.Usage)
@@ -153,26 +156,12 @@ public sealed class FleetCommandTests(DaemonTenant node) : IClassFixture<DaemonT
     }
 
     [Fact]
-    public async Task Programs_are_searched_by_their_variables()
+    public async Task Programs_are_listed_after_a_position_and_summarized()
     {
         await PlaceAsync("found", 5, 0, 20, -30);
 
-        Outcome found = await node.RunAsync("ps", "found", "--where", "100 // cents < 10");
-
-        Assert.Matches(@"^PROGRAM +STATUS.*\nfound/2 +waiting at found.py:7 .*\nfound/3 +failed .*\n$", found.Output);
-        Assert.Matches("(?s)The first is found/1: ZeroDivisionError.*2 of 4 programs match", found.Errors);
-        Assert.Equal(
-            ["found/2"],
-            await IdsAsync("ps", "found", "--where=cents", "--status=waiting", "--after=found/0")
-        );
-        Assert.Equal("3\n", (await node.RunAsync("ps", "found", "--where", "cents", "--count")).Output);
-        Assert.Matches(@"STATUS +cents\nfound/0 .* 5\n", await RunAsync("ps", "found", "--show", "cents"));
+        Assert.Equal(["found/1", "found/2"], await IdsAsync("ps", "found", "--status=waiting", "--after=found/0"));
         Assert.Matches("(?s)1  failed.*4  in all.*  waiting at found.py:7", await RunAsync("ps", "found", "--summary"));
-        Assert.Contains(":1:9", (await node.RunAsync("ps", "found", "--where", "cents > > 3")).Failed());
-        Assert.Matches(
-            "(?s)ran out of fuel at found/0.*--after found/0",
-            (await node.RunAsync("ps", "found", "--where", "any(iter(int, 1))")).Failed()
-        );
     }
 
     [Fact]
@@ -184,7 +173,7 @@ public sealed class FleetCommandTests(DaemonTenant node) : IClassFixture<DaemonT
         await RunAsync("call", "tagged/2", "tag", "customer=ada");
 
         Assert.Equal("2", await RunAsync("ps", "--label", "customer=ada", "--count"));
-        Assert.Equal(["tagged/1"], await IdsAsync("ps", "--label", "customer=ada", "--label", "town=Ely", "--where=1"));
+        Assert.Equal(["tagged/1"], await IdsAsync("ps", "--label", "customer=ada", "--label", "town=Ely"));
         Assert.Contains("customer=ada, town=Ely", await RunAsync("describe", "tagged/1"));
         Assert.Contains("such as customer=ada", (await node.RunAsync("ps", "--label", "ada")).Failed());
     }

@@ -25,7 +25,6 @@ public sealed class DashboardAccessTests(DashboardHost host)
     [InlineData("failures")]
     [InlineData("jobs")]
     [InlineData("tenant")]
-    [InlineData("names?deployment=notes")]
     [InlineData("notebooks")]
     [InlineData("webhooks")]
     [InlineData("automations")]
@@ -71,7 +70,6 @@ public sealed class DashboardAccessTests(DashboardHost host)
     [InlineData("ops/ui/terminate?name=notes/of-acme", "operate", HttpStatusCode.Forbidden)]
     [InlineData("ops/ui/restore?name=notes/of-acme", "operate", HttpStatusCode.Forbidden)]
     [InlineData("ops/ui/start-batch?do=Delete&deployment=notes", "operate", HttpStatusCode.Forbidden)]
-    [InlineData("ops/ui/start-batch?do=Dismiss&deployment=notes&where=True", "operate", HttpStatusCode.Forbidden)]
     public async Task A_change_needs_its_role(string action, string role, HttpStatusCode expected)
     {
         using HttpClient client = await LogInAsync(role);
@@ -366,10 +364,10 @@ public sealed class DashboardAccessTests(DashboardHost host)
         Assert.Contains("product/programs", pages);
         foreach (string page in pages)
         {
-            HttpResponseMessage response = await client.GetAsync($"{page}?name=notes/of-acme&where=len(text)");
+            HttpResponseMessage response = await client.GetAsync($"{page}?name=notes/of-acme&prefix=notes");
             string html = await response.Content.ReadAsStringAsync();
             Assert.Equal("same-origin", response.Headers.GetValues("Cross-Origin-Opener-Policy").Single());
-            Assert.Contains("name=\"where\" value=\"len(text)\"", html);
+            Assert.Contains("name=\"prefix\" value=\"notes\"", html);
             Assert.DoesNotContain("<script", html);
         }
         Assert.Equal(before, (await tenants.GetAsync("acme"))!.Requests.Count);

@@ -18,7 +18,7 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
         // For a browser, localhost and 127.0.0.1 are different sites.
         await tab.Page.GoToAsync($"http://localhost:{host.Address.Port}/base/logo.svg");
         long before = (await tenants.GetAsync("acme"))!.Requests.Count;
-        string link = $"{host.Address}ops/ui/programs?where=text";
+        string link = $"{host.Address}ops/ui/programs?prefix=notes";
 
         await tab.Page.EvaluateFunctionAsync("link => { window.opened = open(link); }", link);
         await tab.Page.WaitForExpressionAsync("window.opened.closed", new() { PollingInterval = 50 });

@@ -146,19 +146,10 @@ public sealed class FleetBrowserTests(DashboardHost host) : IClassFixture<Dashbo
         await tab.ShowsAsync(".lines", "await approved.wait()");
         await tab.ReviewAsync("fleet-programs");
 
-        // The search is made with the keyboard alone.
-        await tab.Page.TypeAsync("[name=where]", "status > '' and ce");
-        await tab.ShowsAsync("#names option[value$='and cents']", "cents = 1200");
-        await SubmitAsync("nts > > 1");
-        await tab.ShowsAsync(".notice.bad", ":1:25");
-        await tab.Page.FocusAsync("[name=where]");
-        await tab.Page.EvaluateExpressionAsync("document.activeElement.select()");
-        await tab.Page.Keyboard.TypeAsync("status == 'waiting for approval' and cents > 25002");
-        await tab.Page.Keyboard.PressAsync("Tab");
-        await SubmitAsync("status, cents");
-        await tab.ShowsAsync("#progress", "3 of 24 programs match");
-        await tab.ShowsAsync("tr[data-path='order/big-5']", "25005");
-        await tab.ReviewAsync("fleet-search");
+        // The filter is set with the keyboard alone.
+        await tab.Page.TypeAsync("[name=prefix]", "order/big");
+        await Task.WhenAll(tab.Page.WaitForNavigationAsync(), tab.Page.Keyboard.PressAsync("Enter"));
+        await tab.ShowsAsync(".chip", "All 6");
 
         await tab.FollowAsync("td a", "order/big-5");
         await tab.ShowsAsync(".timeline .nested.is-wait.open", "await approved.wait()");
@@ -172,9 +163,6 @@ public sealed class FleetBrowserTests(DashboardHost host) : IClassFixture<Dashbo
         await tab.ClickAsync(".task button", "Cancel");
         await tab.ClickAsync("dialog button", "Confirm");
         await tab.ShowsAsync(".timeline .failed", "CancelledError");
-
-        Task SubmitAsync(string text) =>
-            Task.WhenAll(tab.Page.WaitForNavigationAsync(), tab.Page.Keyboard.TypeAsync($"{text}\n"));
     }
 
     /// <summary>Approves two selected orders, and then cancels all that still wait.</summary>

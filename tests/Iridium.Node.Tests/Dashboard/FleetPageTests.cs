@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text.RegularExpressions;
 using Iridium.Actors;
 using Iridium.Dashboard.Pages;
 using Microsoft.Extensions.DependencyInjection;
@@ -97,35 +96,6 @@ public sealed class FleetPageTests(DashboardHost host) : IAsyncLifetime
             using HttpResponseMessage reply = await customer.PostAsync("call?name=app&function=spin", form);
             return await reply.Content.ReadAsStringAsync();
         }
-    }
-
-    [Fact]
-    public async Task A_search_continues_in_slices_that_keep_its_counts_and_miss_no_program()
-    {
-        const int Count = 130;
-        IridiumClient client = host.Acme.ForTenant("sliced");
-        await client.DeployAsync(
-            "item",
-            new ProgramSource("from iridium import info\nnumber = int(info().key)", "item.py")
-        );
-        await Task.WhenAll(Enumerable.Range(0, Count).Select(key => client.GetProgram("item", $"{key}").StartAsync()));
-        List<string> slices = [];
-
-        for (string next = "programs?tenant=sliced&where=1/number&show=number,missing"; next.Length > 0; )
-        {
-            slices.Add(await _http.GetStringAsync(next));
-            next = WebUtility.HtmlDecode(Regex.Match(slices[^1], "data-continue href=\"(.*?)\"").Groups[1].Value);
-        }
-
-        Assert.True(slices.Count > 1);
-        Assert.Equal(
-            Enumerable.Range(1, Count - 1).Select(key => $"{key}").Order(StringComparer.Ordinal),
-            Regex
-                .Matches(string.Concat(slices), @"<td><code>(\d+)</code></td><td><code></code>")
-                .Select(cell => cell.Groups[1].Value)
-        );
-        Assert.Matches("(?s)>129</strong> of 130 programs match.*1 program.*item/0: ZeroDivisionError", slices[^1]);
-        Assert.Contains("<td><code>100</code>", await _http.GetStringAsync("programs?tenant=sliced&show=number"));
     }
 
     [Fact]

@@ -143,10 +143,9 @@ public sealed class RetryBatchTests : RetryTestBase
     {
         Shop.NeedsOwnNode = true;
         const string Source = """
-            number = 0
+            from iridium import label
             async def place(n):
-                global number
-                number = n
+                label(country="AT" if n == 5 else "DE")
                 await call(host.step, f"charge {n}")
                 raise KeyError("sku")  # bug
                 if n == 3: raise ValueError("still wrong")
@@ -156,7 +155,8 @@ public sealed class RetryBatchTests : RetryTestBase
         await client.GetProgram("order", "2").CallAsync<string>("state", []);
         await client.GetProgram("order", "4").DismissFailuresAsync();
         await FixAsync(Source);
-        var batch = new Batch(JobAction.Retry, new ProgramQuery { Deployment = "order" }) { Where = "number != 5" };
+        var labels = new Dictionary<string, string> { ["country"] = "DE" };
+        var batch = new Batch(JobAction.Retry, new ProgramQuery { Deployment = "order", Labels = labels });
 
         BatchPreview preview = await client.Jobs.PreviewAsync(batch, dryRun: true);
         Assert.Equal(6, Shop.Effects().Length);

@@ -75,15 +75,15 @@ public sealed class AuditTests(SecuredApplication app) : IClassFixture<SecuredAp
     }
 
     [Fact]
-    public async Task Expressions_and_the_queries_of_guests_are_left_out()
+    public async Task The_queries_of_guests_are_left_out()
     {
         ProgramHandle cart = await StartCartAsync();
         string link = $"{await cart.CreateLinkAsync("add", ["tea"])}"[app.Api.Length..];
 
-        await app.SendAsync("GET /programs?deployment=cart&where='hidden'", null, app.Admin, TenantHeader);
+        await app.SendAsync("GET /programs?deployment=cart", null, app.Admin, TenantHeader);
         await app.SendAsync($"POST {link}?hidden=1");
 
-        Assert.Contains(Entries, entry => entry.Contains("GET /iridium/programs?deployment=cart&where=... ->"));
+        Assert.Contains(Entries, entry => entry.Contains("GET /iridium/programs?deployment=cart ->"));
         Assert.Contains(Entries, entry => entry.Contains("POST /iridium/links/iru_... ->"));
         Assert.DoesNotContain(Entries, entry => entry.Contains("hidden"));
     }

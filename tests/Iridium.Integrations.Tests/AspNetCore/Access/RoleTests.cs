@@ -73,7 +73,6 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
 
         (await app.SendAsync("POST /jobs/preview", batch, operate)).Is(isAllowed ? 200 : 403);
         (await app.SendAsync("POST /jobs", batch, operate)).Is(isAllowed ? 202 : 403);
-        (await app.SendAsync("POST /jobs/preview", $$"""{"where": "True", {{batch[1..]}}""", operate)).Is(403);
 
         string job = $"/jobs/{(await app.SendAsync("POST /jobs", batch, admin)).Is(202)["id"]}";
         Assert.Equal(isAllowed, (await app.SendAsync($"PUT {job}/rate?rate=5", null, operate)).Status != 403);

@@ -11,8 +11,10 @@ public sealed class BatchRouteTests(SecuredApplication app) : IClassFixture<Secu
     public async Task A_batch_is_previewed_started_followed_and_audited()
     {
         await PopulateAsync("sums");
-        const string Body =
-            """{"action": "call", "deployment": "sums", "where": "cents > 0", "function": "add", "arguments": [2]}""";
+        const string Body = """
+            {"action": "call", "deployment": "sums", "function": "add", "arguments": [2],
+             "programs": ["sums/1", "sums/2", "sums/3"]}
+            """;
 
         Reply preview = (await app.SendAsync("POST /jobs/preview?dryRun=true", Body, app.Admin)).Is(200);
         Reply started = (await app.SendAsync("POST /jobs", Body, app.Admin, "Idempotency-Key: once")).Is(202);
@@ -28,7 +30,7 @@ public sealed class BatchRouteTests(SecuredApplication app) : IClassFixture<Secu
         Assert.Contains("""{"program":"sums/3","status":"failed","detail":"ZeroDivisionError""", failed.Text);
         Assert.Equal("sums/1", (await app.SendAsync($"GET /jobs/{id}/outcomes?limit=1", null, app.Admin))["next"]);
         Assert.Contains(app.Audit, entry =>
-            entry.EndsWith($"-> call add() of sums, where cents > 0: job {id}", StringComparison.Ordinal)
+            entry.EndsWith($"-> call add() of sums, 3 selected: job {id}", StringComparison.Ordinal)
         );
     }
 
@@ -54,9 +56,7 @@ public sealed class BatchRouteTests(SecuredApplication app) : IClassFixture<Secu
     [InlineData(400, "needs a 'function'", """ "action": "call" """)]
     [InlineData(404, "no function 'sub'", """ "action": "call", "function": "sub" """)]
     [InlineData(400, "invalid-arguments", """ "action": "call", "function": "add", "arguments": ["x"] """)]
-    [InlineData(400, "\"column\":8", """ "action": "delete", "where": "cents >" """)]
-    [InlineData(400, "Python expression", """ "action": "delete", "where": "" """)]
-    [InlineData(400, "unknown property", """ "action": "delete", "wehre": "False" """)]
+    [InlineData(400, "unknown property", """ "action": "delete", "where": "False" """)]
     [InlineData(400, "'status' must be", """ "action": "delete", "status": "gone" """)]
     [InlineData(400, "label", """ "action": "delete", "labels": {"a": null} """)]
     [InlineData(400, "name up to", """ "action": "delete", "programs": [null] """)]

@@ -41,28 +41,21 @@ public sealed class ListRouteTests(TestApplication app) : IClassFixture<TestAppl
         });
 
     [Fact]
-    public async Task Lists_and_searches_are_paged_and_have_a_total()
+    public async Task Lists_are_paged_and_have_a_total()
     {
         const string Source = """{"source": "def put(n):\n  global cents\n  cents = n"}""";
         (await app.SendAsync("PUT /deployments/sums", Source)).Is(201);
         for (int key = 0; key < 5; key++)
             (await app.SendAsync($"POST /call/sums/{key}/put", $"[{key}]")).Is(200);
-        const string Search = "GET /programs?deployment=sums&limit=2&where=cents%3E1";
+        const string Newest = "GET /programs?deployment=sums&limit=2&order=newest";
 
         Assert.Equal(("sums/0 sums/1", "5", "sums/1"), await PageAsync("GET /programs?deployment=sums&limit=2"));
         Assert.Equal(("sums/4", "5", ""), await PageAsync("GET /programs?deployment=sums&after=sums/3"));
         Assert.Equal(("sums/0", "", "sums/0"), await PageAsync("GET /programs?deployment=sums&limit=1&total=false"));
-        Assert.Equal(("sums/2 sums/3", "3", "sums/3"), await PageAsync(Search));
-        Assert.Equal(("sums/4", "", ""), await PageAsync($"{Search}&after=sums/3"));
-        (string newest, _, string next) = await PageAsync($"{Search}&order=newest");
-        Assert.Equal(
-            ("sums/4 sums/3", "sums/2"),
-            (newest, (await PageAsync($"{Search}&order=newest&after={next}")).Ids)
-        );
+        (string newest, _, string next) = await PageAsync(Newest);
+        Assert.Equal(("sums/4 sums/3", "sums/2 sums/1"), (newest, (await PageAsync($"{Newest}&after={next}")).Ids));
 
-        JsonElement error = (await app.SendAsync($"{Search}%20%2B%20/")).Is(400).Json.GetProperty("errors")[0];
-        Assert.Equal((1, 11), (error.GetProperty("line").GetInt32(), error.GetProperty("column").GetInt32()));
-        (await app.SendAsync("GET /search")).Is(400);
+        Assert.Contains("not a query parameter", (await app.SendAsync($"{Newest}&where=cents")).Is(400)["detail"]);
         Assert.Equal("5", (await app.SendAsync("GET /summary?deployment=sums")).Is(200)["total"]);
         JsonElement usage = (await app.SendAsync("GET /usage?since=1h&interval=30m")).Is(200).Json;
         Assert.Equal(3, usage.GetProperty("intervals").GetArrayLength());

@@ -5,7 +5,7 @@ using Iridium.Benchmarks.Durable;
 
 namespace Iridium.Benchmarks.Operations;
 
-/// <summary>Searches, lists with their totals, and the price of a label.</summary>
+/// <summary>Lists with their totals, and the price of a label.</summary>
 internal sealed class FleetBenchmark : IBenchmark
 {
     private const int Callers = 32;
@@ -38,8 +38,7 @@ internal sealed class FleetBenchmark : IBenchmark
 
     public string Verb => "fleet";
 
-    public string Summary =>
-        "a search of 100,000 orders, lists of a million, and labels: --filter search, lists or label";
+    public string Summary => "lists of a million orders, and labels: --filter lists or label";
 
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
@@ -47,7 +46,6 @@ internal sealed class FleetBenchmark : IBenchmark
         [
             ("label", Labels),
             ("lists", Lists),
-            ("search", Search),
         ];
         return parts.Where(part => options.Wants(part.Name)).SelectMany(part => part.Measure(options));
     }
@@ -88,32 +86,6 @@ internal sealed class FleetBenchmark : IBenchmark
             .Wait();
         var running = new ProgramQuery { Status = ProgramStatus.Running };
         SpinWait.SpinUntil(() => node.Client.CountProgramsAsync(running).Result == 0);
-    }
-
-    private static IEnumerable<Figure> Search(BenchmarkOptions options)
-    {
-        int count = Math.Max(20, options.Scaled(100_000));
-        using var store = new BenchmarkStore();
-        Place(store, count);
-        using BenchmarkNode node = Open(store);
-        IAsyncEnumerable<SearchUpdate> search = node.Client.SearchProgramsAsync(
-            """status == "waiting for approval" and cents >= 0""",
-            new ProgramQuery { Deployment = "order" }
-        );
-        yield return Duel.Once(
-            "first results, with the start of a worker",
-            "ms",
-            () => Milliseconds(() => ReadAsync(search, isEnough: update => !update.Matches.IsEmpty)),
-            "1000"
-        );
-        var progress = new SearchProgress();
-        double elapsed = Milliseconds(async () =>
-            progress = (await ReadAsync(search, isEnough: _ => false))[^1].Progress
-        );
-        if (progress.Matched != (count + 9) / 10)
-            throw new InvalidOperationException($"The search has a wrong result: {progress}");
-        yield return Duel.Once($"search of {count} passivated orders", "s", () => elapsed / 1000, "60 for 100,000");
-        yield return Duel.Once("fuel per order", "fuel", () => progress.Fuel / (double)count);
     }
 
     /// <summary>One program in ten waits, and has a label. The rows are copies, and have no state.</summary>

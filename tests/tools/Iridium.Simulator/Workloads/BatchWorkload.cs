@@ -11,11 +11,15 @@ internal sealed class BatchWorkload(Simulation world, Clients clients) : Workloa
     private const string Tenant = "fleet";
 
     private const string Source = """
+        from iridium import label
         log = []
         def add(entry):
             log.append(entry)
+            label(paid="yes" if "paid" in log else "no")
             return log
         """;
+
+    private static readonly Dictionary<string, string> Unpaid = new() { ["paid"] = "no" };
 
     private readonly List<ProgramId> _programs = [];
 
@@ -90,9 +94,8 @@ internal sealed class BatchWorkload(Simulation world, Clients clients) : Workloa
     }
 
     private Batch BatchOf(JobAction action, string deployment) =>
-        new(action, new ProgramQuery { Deployment = deployment })
+        new(action, new ProgramQuery { Deployment = deployment, Labels = Unpaid })
         {
-            Where = "'paid' not in log",
             // A low rate leaves time for payments and faults between the selection of a program and the action.
             Rate = Random.Chance(0.7) ? 1 : null,
             IdempotencyKey = World.Items.Next(),

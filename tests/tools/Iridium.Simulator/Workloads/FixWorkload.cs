@@ -13,10 +13,11 @@ internal sealed class FixWorkload(Simulation world, Clients clients) : Workload(
 
     private const string Source = """
         import asyncio, host
-        from iridium import call, info, instance
+        from iridium import call, info, instance, label
         log = []
         async def place(item, bug):
             log.append("placed")
+            label(role="order")
             await call(host.report, "billed", item)
             if bug == 0: raise KeyError(item)
             await asyncio.sleep(2)
@@ -218,10 +219,10 @@ internal sealed class FixWorkload(Simulation world, Clients clients) : Workload(
         {
             Deployment = order.Name,
             Status = options.Waiting ? null : ProgramStatus.Failing,
+            Labels = new Dictionary<string, string> { ["role"] = "order" },
         };
         var batch = new Batch(JobAction.Retry, query)
         {
-            Where = "'placed' in log",
             IdempotencyKey = item,
             Waiting = options.Waiting,
             RepeatStep = options.RepeatStep,
