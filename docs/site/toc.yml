@@ -70,8 +70,6 @@ items:
     href: ../write-scripts/webhooks.md
   - name: Hand out links
     href: ../write-scripts/links.md
-  - name: Show live state
-    href: ../write-scripts/live-queries.md
   - name: Use files and packages
     href: ../write-scripts/files.md
   - name: Let users change a value
@@ -162,7 +160,7 @@ items:
       href: ../project/decisions/cluster.md
     - name: The store
       href: ../project/decisions/store.md
-    - name: Calls, links and live queries
+    - name: Calls and links
       href: ../project/decisions/calls.md
     - name: Host calls
       href: ../project/decisions/host-calls.md

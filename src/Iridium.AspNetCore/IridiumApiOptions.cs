@@ -67,14 +67,6 @@ public sealed class IridiumApiOptions
     public int MaxConcurrentRequestsPerTenant { get; set; } = 2000;
 
     /// <summary>
-    /// The open streams of live queries, which do not count as requests. Further ones get 429. The default is 20,000.
-    /// </summary>
-    public int MaxFollowers { get; set; } = 20_000;
-
-    /// <summary>The same limit for one tenant. The default is 12,000.</summary>
-    public int MaxFollowersPerTenant { get; set; } = 12_000;
-
-    /// <summary>
     /// The time for reading and handling a request, not counting the wait for a call's result, and for each write. The
     /// default is 60 seconds.
     /// </summary>
@@ -84,7 +76,7 @@ public sealed class IridiumApiOptions
     internal IridiumApiOptions Validate() =>
         this is { MaxBodyBytes: > 0, MaxSourceBytes: > 0, MaxDeployBytes: > 0, MaxJsonValues: > 0 }
         && this is { MaxBufferedBytes: > 0, MaxConcurrentRequests: > 0, MaxConcurrentRequestsPerTenant: > 0 }
-        && this is { MaxFollowers: > 0, MaxFollowersPerTenant: > 0, MaxLinkBodyBytes: > 0, MaxLinkUsesPerMinute: > 0 }
+        && this is { MaxLinkBodyBytes: > 0, MaxLinkUsesPerMinute: > 0 }
         && RequestTimeout is { Ticks: > 0, TotalDays: <= 1 }
             ? this
             : throw new OptionsValidationException(

@@ -88,30 +88,6 @@ public interface IProgramHandle
     Task<T> QueryAsync<T>(string expression, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Returns the value of a query at once, and again whenever it has changed, until the instance is deleted. It
-    /// always reaches the latest committed value, and can skip those in between. It continues through passivation,
-    /// moves, upgrades and the failure of a node.
-    /// </summary>
-    /// <typeparam name="T">The type to convert each value to.</typeparam>
-    /// <param name="expression">As for <see cref="QueryAsync{T}"/>. Over HTTP, it must fit into a URL.</param>
-    /// <param name="onError">
-    /// Receives what <see cref="QueryAsync{T}"/> would throw when the expression fails, and the enumeration continues.
-    /// If it is null, that exception is thrown, and ends the enumeration.
-    /// </param>
-    /// <param name="cancellationToken">Cancels the enumeration.</param>
-    /// <exception cref="ProgramNotFoundException">The program does not exist when the enumeration begins.</exception>
-    /// <exception cref="InvalidResultException">A value cannot be converted to <typeparamref name="T"/>.</exception>
-    IAsyncEnumerable<T> FollowAsync<T>(
-        string expression,
-        Action<Exception>? onError = null,
-        CancellationToken cancellationToken = default
-    );
-
-    /// <inheritdoc cref="FollowAsync{T}(string, Action{Exception}, CancellationToken)"/>
-    IAsyncEnumerable<T> FollowAsync<T>(string expression, CancellationToken cancellationToken) =>
-        FollowAsync<T>(expression, onError: null, cancellationToken);
-
-    /// <summary>
     /// Returns a signed URL that needs no token. A POST to it sends a call to this instance, with the request's JSON or
     /// form as further arguments. It is valid until it expires or the instance ends.
     /// </summary>
@@ -127,20 +103,6 @@ public interface IProgramHandle
         string function,
         IReadOnlyList<object?> arguments,
         LinkOptions? options = null,
-        CancellationToken cancellationToken = default
-    );
-
-    /// <summary>
-    /// Returns a signed URL that needs no token, at which a page can follow one expression of this instance. It throws
-    /// as <see cref="CreateLinkAsync"/> does, except that the instance may have ended.
-    /// </summary>
-    /// <param name="expression">As for <see cref="QueryAsync{T}"/>, of up to 4,000 bytes.</param>
-    /// <param name="expiresIn">How long the link is valid, up to ten years. The default is seven days.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <exception cref="ArgumentException">The expression has a syntax error.</exception>
-    Task<Uri> CreateQueryLinkAsync(
-        string expression,
-        TimeSpan? expiresIn = null,
         CancellationToken cancellationToken = default
     );
 }

@@ -2,7 +2,6 @@ using System.Text;
 using Iridium.AspNetCore;
 using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Http;
-using Iridium.AspNetCore.Routes;
 using Iridium.Dashboard.Pages;
 using Iridium.Palladium;
 using Microsoft.AspNetCore.Http.Features;
@@ -15,7 +14,6 @@ internal sealed class Pipeline(IServiceProvider services, Site site)
 {
     private readonly IridiumAccess _access = new(services);
     private readonly IridiumApiOptions _limits = services.GetRequiredService<IOptions<IridiumApiOptions>>().Value;
-    private readonly RequestPipeline _streams = new(services);
 
     public async Task RunAsync(HttpContext context, DashboardRoute route)
     {
@@ -48,11 +46,6 @@ internal sealed class Pipeline(IServiceProvider services, Site site)
                 }
                 // A product's frame loads this address each time, so the console saves it a redirect.
                 route = home;
-            }
-            if (route.Path == "program" && request.Headers.Accept == "text/event-stream")
-            {
-                await FollowAsync(context, caller);
-                return;
             }
             await _access.AdmitAsync(
                 context,
@@ -107,20 +100,6 @@ internal sealed class Pipeline(IServiceProvider services, Site site)
         audit.IsNotable = true;
         audit.Detail = "signed in";
         audit.Complete();
-    }
-
-    /// <summary>Tells a program's page when to load again. It evaluates nothing, and so activates nothing.</summary>
-    private Task FollowAsync(HttpContext context, IridiumCaller caller)
-    {
-        ProgramId program = ProgramId.Parse(caller.Tenant, $"{context.Request.Query["name"]}");
-        ApiRoute changes = LiveRoutes.Follow with
-        {
-            Identify = _ => Task.FromResult(new Guest(caller.Tenant, caller.Name)),
-        };
-        return _streams.RunAsync(
-            context,
-            changes.Writes(request => LiveRoutes.WriteAsync(request, program, expression: null))
-        );
     }
 
     private async Task<IridiumCaller> AuthorizeAsync(HttpContext context, DashboardRoute route)

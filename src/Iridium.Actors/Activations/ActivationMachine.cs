@@ -86,7 +86,7 @@ internal sealed class ActivationMachine
         _memory = new MemoryUse(activation, _row, _steps, _work, _requests, _callers, _output, host);
         _loader = new ProgramLoader(activation, _row, node, host);
         _probation = new Probation(activation, _row, _steps, host);
-        _intake = new RequestIntake(activation, _row, _steps, _requests, _callers, _ownership, node, host);
+        _intake = new RequestIntake(activation, _row, _requests, _callers, _ownership, node, host);
         _batcher = new(activation, _row, _steps, _inputs, _requests, _callers, _ownership, _output, node, host);
         _planner = new StepPlanner(activation, _row, _steps, _inputs, _batcher, _gate, _output, timers, host);
         _recorder = new StepRecorder(activation, _row, _steps, _inputs, host);

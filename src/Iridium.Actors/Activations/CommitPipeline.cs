@@ -19,7 +19,6 @@ internal sealed class CommitPipeline(
     ICommitHost host
 )
 {
-    private readonly ChangeTracker _changes = new(activation.Record.Instance);
     private readonly Func<ProgramEffect, bool> _needsOwnership = callers.NeedsOwnership;
     private readonly InstancePacker? _packer =
         activation.IsNew && activation.IsOfOneEvent ? new(activation.Record) : null;
@@ -37,8 +36,6 @@ internal sealed class CommitPipeline(
             : result.Effects;
         if (gate.NeedsCommit)
             row.RequireWrite();
-        if (_changes.NoteStep(result, isLast) is { } change)
-            host.Announce(change);
         if (result.Commit is { } commit)
             Commit(commit, isLast);
         gate.Hold(effects);
@@ -70,8 +67,6 @@ internal sealed class CommitPipeline(
     /// <summary>Lets everything else continue that has waited for a commit, after its effects have left.</summary>
     public void Announce(ProgramCommit commit)
     {
-        if (_changes.OfCommit is { } change)
-            host.Announce(change);
         memory.NoteCommitted();
         if (
             commit.Report.HasWokenNotices

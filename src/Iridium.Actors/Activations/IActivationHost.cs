@@ -184,9 +184,6 @@ internal interface ICommitHost : IActivationClock
     /// </summary>
     void Perform(ProgramEffect effect);
 
-    /// <summary>Tells the nodes that have live queries of the program.</summary>
-    void Announce(ProgramChange change);
-
     /// <summary>Starts to deliver the tenant's due watches, which the scheduler would do within a second.</summary>
     void DeliverNotices();
 

@@ -35,11 +35,11 @@ internal sealed class LinkIssuer(
     private volatile Tuple<long, byte[]>? _keyOfGeneration;
 
     /// <summary>Binds a link to the instance that has a name now, and returns its URL.</summary>
-    /// <param name="link">It has its function or its expression, and gets the rest here.</param>
+    /// <param name="link">It has its function and its arguments, and gets the rest here.</param>
     /// <param name="apiUrl">The API's URL; null for the one that the node knows.</param>
     /// <exception cref="ArgumentException">The link cannot be made.</exception>
     /// <exception cref="ProgramNotFoundException">There is no such instance.</exception>
-    /// <exception cref="ProgramEndedException">It has ended, and the link is to a function.</exception>
+    /// <exception cref="ProgramEndedException">It has ended.</exception>
     public async Task<string> IssueAsync(
         ProgramId id,
         LinkContent link,
@@ -58,11 +58,11 @@ internal sealed class LinkIssuer(
             );
         ProgramRecord record = await FindAsync(id, cancellationToken).ConfigureAwait(false)
             ?? throw new ProgramNotFoundException($"There is no program '{id}'. A link does not create its instance.");
-        if (!link.IsQuery && record.Origin.Kind != ProgramKind.Service)
+        if (record.Origin.Kind != ProgramKind.Service)
             throw new ArgumentException(
                 $"'{id}' is a one-shot program, and has no functions to call. Deploy it as a service."
             );
-        if (!link.IsQuery && record.State.Status.IsFinal)
+        if (record.State.Status.IsFinal)
             throw new ProgramEndedException(Failed.Ended(id, record.State.Status).Message);
         var template = await catalog.GetTemplateAsync(id.Tenant, record.Origin.Template.Hex).ConfigureAwait(false);
         if (template.ParsedHandlers.Any(handler => handler.Function == link.Function))
@@ -119,11 +119,11 @@ internal sealed class LinkIssuer(
         && link.Epoch >= (await tenants.GetAsync(link.Tenant).ConfigureAwait(false)).LinkEpoch;
 
     /// <summary>Gives an opened link the id that its instance has in this store.</summary>
-    /// <returns>Null if the instance is gone. One that has ended can still show an expression.</returns>
+    /// <returns>Null if the instance is gone, or has ended.</returns>
     public async Task<LinkContent?> BindAsync(LinkContent link, CancellationToken cancellationToken) =>
         await FindAsync(link.ProgramId, cancellationToken).ConfigureAwait(false) is { } record
-        && link.Opens(record.Sender, record.Origin.Kind == ProgramKind.Service ? record.State.Restarts + 1 : 0)
-        && (link.IsQuery || !record.State.Status.IsFinal)
+        && link.Opens(record.Sender, record.State.Restarts)
+        && !record.State.Status.IsFinal
             ? new LinkContent(link) { Instance = record.Instance }
             : null;
 

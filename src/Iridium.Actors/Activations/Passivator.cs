@@ -56,7 +56,7 @@ internal sealed class Passivator(
     /// <summary>Restarts the idle time, unless the request only observes the program.</summary>
     public void NoteRequest(Request request)
     {
-        if (request.Body is not (ReadUpdates or Query { Live: not null }))
+        if (request.Body is not ReadUpdates)
             _usedAt = host.Milliseconds;
     }
 

@@ -13,8 +13,7 @@ internal sealed record ProgramOutlets(
     IReadOnlyList<IProgramOutputSink> Sinks,
     ILogger Logger,
     Transmitter Transmitter,
-    InboxDelivery Inbox,
-    ChangeNotices Changes
+    InboxDelivery Inbox
 );
 
 /// <summary>
@@ -39,8 +38,6 @@ internal sealed class ProgramEffects(
     public HostCallRunner? StartedCalls { get; private set; }
 
     public HostCallRunner HostCalls => StartedCalls ??= createHostCalls();
-
-    public ChangeNotices Changes => outlets.Changes;
 
     /// <inheritdoc cref="IDeletionHost.LatestDeletion"/>
     public long? LatestDeletion => outlets.Transmitter.LatestDeletion.Value;

@@ -10,7 +10,6 @@ namespace Iridium.Actors.Activations;
 internal sealed class RequestIntake(
     Activation activation,
     CatalogRow row,
-    StepChannel steps,
     RequestQueue requests,
     ReplyRouter callers,
     OwnershipCheck ownership,
@@ -101,12 +100,6 @@ internal sealed class RequestIntake(
                 return new Busy("it is being activated");
             Coverage.Reach(RareBranch.RequestForDeletedInstance);
             return Failed.Deleted(activation.Id);
-        }
-        // A follower asks only once for each change, so it must not get the state from before a restore or a move.
-        if (request.Body is Query { Live: { } live } && row.IsClaimed && live.Sequence > steps.Check?.SequenceNr)
-        {
-            ownership.Request();
-            return new Busy("it has been activated elsewhere");
         }
         return null;
     }

@@ -314,8 +314,6 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     void ICommitHost.OfferRoom() => _parts.Effects.OfferRoom();
 
-    void ICommitHost.Announce(ProgramChange change) => _parts.Effects.Changes.Announce(change);
-
     void IIntakeHost.AskAgain(long message) => Calls?.AskAgain(message);
 
     void IRecorderHost.Record(StepNotice notice) => _parts.Effects.Record(notice);

@@ -130,7 +130,6 @@ internal sealed class NodeFactory(ClientContext clients, ILogger logger, IServic
             .AddSingleton<InboxDelivery>()
             .AddSingleton<EventPublisher>()
             .AddSingleton<SchedulePublisher>()
-            .AddSingleton<ChangeNotices>()
             .AddSingleton<LinkIssuer>()
             .AddSingleton<HostFunctionCaller>()
             .AddSingleton<CellRequests>()

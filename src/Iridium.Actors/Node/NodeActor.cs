@@ -70,7 +70,6 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
         StoreReconciler Reconciler,
         NodeResources Resources,
         CellRequests CellRequests,
-        ChangeNotices Changes,
         NodeEnvironment Environment,
         Func<Activation, Props> VmProps
     );
@@ -205,17 +204,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
             case Describe describe:
                 Respond(request, DescribeAll(describe.Programs.Select(_programs.Find).OfType<ActiveProgram>()));
                 break;
-            case FollowPrograms follow:
-                _parts.Changes.OnSubscribed(follow);
-                Respond(request, new Done());
-                break;
-            case ProgramsChanged changed:
-                foreach (ProgramChange change in changed.Changes)
-                    _parts.Changes.OnChanged(change);
-                Respond(request, new Done());
-                break;
             case Evict evict:
-                _parts.Changes.OnChanged(ProgramChange.Now(evict.Instance));
                 _machine.Discard(
                     Named(evict.Name).Where(one => one.Activation.Record.Instance == evict.Instance),
                     done
@@ -237,7 +226,6 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
                 _parts.Reconciler.ConfirmAsync().PipeTo(sender, success: () => done.Message);
                 break;
             case RefreshDeployment refresh:
-                _parts.Changes.OnDeployed(tenant, refresh.Name);
                 _machine.OnDeploymentsChanged(tenant);
                 OfferUpgrades([.. _programs.InstancesOf(tenant, refresh.Name)], request, sender);
                 break;

@@ -34,7 +34,6 @@ internal sealed record NodeServices(
     InboxDelivery Inbox,
     EventPublisher Publisher,
     SchedulePublisher Schedules,
-    ChangeNotices Changes,
     LinkIssuer Links,
     UpgradeSource Upgrades,
     CellRequests CellRequests

@@ -62,8 +62,6 @@ internal sealed class ClientContext(
 
     public RequestBudget Requests { get; } = new(accessor.Environment);
 
-    public LiveQueries LiveQueries => LazyInitializer.EnsureInitialized(ref field, () => new LiveQueries(this));
-
     /// <param name="tenant">Null for an operator's request about the cluster.</param>
     public RequestAccount RequestsOf(string? tenant)
     {

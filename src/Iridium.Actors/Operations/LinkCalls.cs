@@ -21,13 +21,6 @@ internal sealed class LinkCalls(ClientContext context)
         CancellationToken cancellationToken
     )
     {
-        if (
-            request
-            is not ({ Function: not null, Expression: null } or { Function: null, Once: false, Arguments: null })
-        )
-            throw new ArgumentException("A link has either an expression, or a function with its arguments and once.");
-        if (request.Function is null && string.IsNullOrWhiteSpace(request.Expression))
-            throw new ArgumentException("A link needs an expression or a function.");
         if (request.Arguments?.GetRawText() is [not ('{' or '['), ..])
             throw new ArgumentException(
                 "The arguments must be an object of named ones or an array of positional ones."
@@ -35,11 +28,10 @@ internal sealed class LinkCalls(ClientContext context)
         var link = new LinkContent
         {
             Id = (ulong)context.Node.Environment.Random.NextInt64(),
-            Function = request.Function ?? "",
+            Function = request.Function,
             Arguments = Google.Protobuf.ByteString.CopyFromUtf8(request.Arguments?.GetRawText() ?? "[]"),
             IsJson = true,
             IsOnce = request.Once,
-            Expression = request.Expression ?? "",
             Token = maker?.Id ?? "",
         };
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
@@ -83,19 +75,14 @@ internal sealed class LinkCalls(ClientContext context)
         return program.SendAsync(link.Function, [arguments], new() { IdempotencyKey = key }, cancellationToken);
     }
 
-    /// <summary>
-    /// Asks the instance, so that a mistake reaches the link's maker and not its user. An expression may raise any
-    /// other exception, because the state that it needs can come later.
-    /// </summary>
+    /// <summary>Asks the instance, so that a mistake reaches the link's maker and not its user.</summary>
     private async Task RejectMistypedAsync(LinkContent link, CancellationToken cancellationToken)
     {
-        string probe = link.IsQuery ? link.Expression : $"globals()[{JsonSerializer.Serialize(link.Function)}] is None";
+        string probe = $"globals()[{JsonSerializer.Serialize(link.Function)}] is None";
         IResponse response = await new ProgramHandle(link.ProgramId, context)
-            .EvaluateAsync(new Query(probe), link.Instance, cancellationToken)
+            .EvaluateAsync(probe, cancellationToken)
             .ConfigureAwait(false);
-        if (link.IsQuery && response is Failed { Type: "SyntaxError" } invalid)
-            throw new ArgumentException($"The link's expression is invalid. {invalid.Message}");
-        if (!link.IsQuery && response is Failed { Type: "KeyError" })
+        if (response is Failed { Type: "KeyError" })
             throw new ArgumentException($"'{link.Program}' has no function {link.Function}(). Check its spelling.");
     }
 }

@@ -71,7 +71,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             cancellationToken
         );
 
-    public static void CheckExpression(string expression)
+    public async Task<T> QueryAsync<T>(string expression, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(expression);
         if (expression.Length > QueryCompiler.MaxCharacters)
@@ -82,53 +82,26 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             {
                 Limit = "MaxQueryCharacters",
             };
-    }
-
-    public async Task<T> QueryAsync<T>(string expression, CancellationToken cancellationToken = default)
-    {
-        CheckExpression(expression);
-        IResponse response = await EvaluateAsync(new Query(expression), 0, cancellationToken).ConfigureAwait(false);
+        IResponse response = await EvaluateAsync(expression, cancellationToken).ConfigureAwait(false);
         return await context.ReadResultAsync<T>(id.Tenant, response, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <param name="instance">The only instance that may answer; 0 for any.</param>
-    public Task<IResponse> EvaluateAsync(Query query, long instance, CancellationToken cancellationToken) =>
-        DeliverAsync(new(id, query) { Instance = instance }, query.Expression.Length, options: null, cancellationToken);
+    public Task<IResponse> EvaluateAsync(string expression, CancellationToken cancellationToken) =>
+        DeliverAsync(new(id, new Query(expression)), expression.Length, options: null, cancellationToken);
 
-    public async IAsyncEnumerable<T> FollowAsync<T>(
-        string expression,
-        Action<Exception>? onError = null,
-        [EnumeratorCancellation] CancellationToken cancellationToken = default
-    )
-    {
-        CheckExpression(expression);
-        LiveQueries queries = context.LiveQueries;
-        LiveTarget target = await queries.FindAsync(id, cancellationToken).ConfigureAwait(false) ?? throw NotFound();
-        await foreach (
-            LiveValue value in queries.FollowAsync(target, expression, cancellationToken).ConfigureAwait(false)
-        )
-        {
-            if (value.Result is { } result)
-                yield return await context
-                    .ReadResultAsync<T>(id.Tenant, result, cancellationToken)
-                    .ConfigureAwait(false);
-            else
-                (onError ?? throw value.Error!)(value.Error!);
-        }
-    }
-
-    public Task<Uri> CreateLinkAsync(
+    public async Task<Uri> CreateLinkAsync(
         string function,
         IReadOnlyList<object?> arguments,
         LinkOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => CreateLinkAsync(LinkRequest.Of(id, function, arguments, options), options?.ExpiresIn, cancellationToken);
-
-    public Task<Uri> CreateQueryLinkAsync(
-        string expression,
-        TimeSpan? expiresIn = null,
-        CancellationToken cancellationToken = default
-    ) => CreateLinkAsync(new LinkRequest { Program = id.Name, Expression = expression }, expiresIn, cancellationToken);
+    )
+    {
+        var link = LinkRequest.Of(id, function, arguments, options);
+        string url = await new LinkCalls(context)
+            .CreateAsync(id, link, options?.ExpiresIn, apiUrl: null, maker: null, cancellationToken)
+            .ConfigureAwait(false);
+        return new Uri(url);
+    }
 
     public Task WriteLineAsync(string line, CancellationToken cancellationToken = default)
     {
@@ -459,13 +432,6 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         await store.SetPreferredNodeAsync(record.Instance, node).WaitAsync(cancellationToken).ConfigureAwait(false);
         await context.RequestAsync<IResponse>(id, new MoveTo(node), cancellationToken).ConfigureAwait(false);
     }
-
-    private async Task<Uri> CreateLinkAsync(LinkRequest link, TimeSpan? lifetime, CancellationToken token) =>
-        new(
-            await new LinkCalls(context)
-                .CreateAsync(id, link, lifetime, apiUrl: null, maker: null, token)
-                .ConfigureAwait(false)
-        );
 
     /// <summary>Sends a failed call anew, and closes its failure.</summary>
     private async Task<CallId> SendAgainAsync(

@@ -68,23 +68,6 @@ internal sealed record GetActivity : INodeRequest;
 
 internal sealed record RecentActivity(NodeActivity Activity) : IResponse;
 
-/// <summary>Asks for <see cref="ProgramsChanged"/> about some instances, for the next few seconds.</summary>
-/// <param name="Node">The unique name of the node that has live queries of them.</param>
-internal sealed record FollowPrograms(string Node, ImmutableArray<long> Instances) : INodeRequest;
-
-internal sealed record ProgramsChanged(ImmutableArray<ProgramChange> Changes) : INodeRequest;
-
-/// <param name="Sequence">The latest journal entry that is committed.</param>
-/// <param name="ChangedAt">The latest entry that may have changed what a query sees.</param>
-internal sealed record ProgramChange(long Instance, long Sequence, long ChangedAt)
-{
-    /// <summary>Returns a change that has no entry in the journal.</summary>
-    public static ProgramChange Now(long instance) => new(instance, 0, long.MaxValue);
-
-    public ProgramChange Merge(ProgramChange? other) =>
-        new(Instance, Math.Max(Sequence, other?.Sequence ?? 0), Math.Max(ChangedAt, other?.ChangedAt ?? 0));
-}
-
 /// <summary>Passivates the node's durable programs and stops it from activating named programs.</summary>
 internal sealed record Drain : INodeRequest;
 

@@ -513,7 +513,7 @@ internal sealed class TransmitterMachine(ITransmitterHost host, long firstCorrel
             Previous = previous,
             Acknowledged = request.Owner is null ? request.Channel?.Oldest ?? 0 : request.Acknowledged,
             Instance = (body as Invoke)?.Link?.Instance
-                ?? (request.IsOrdered || body is BatchRequest or Query ? request.Instance : 0),
+                ?? (request.IsOrdered || body is BatchRequest ? request.Instance : 0),
             LatestDeletion = request.LatestDeletion ?? 0,
             Creation = request.IsAccepted ? null : request.Creation,
         };

@@ -30,8 +30,8 @@ internal sealed class RequestAccount(string tenant)
     public RequestPermits.Party Party { get; } = new();
 
     /// <summary>
-    /// Its deliveries, timers, jobs and live queries. They wait apart from its requests, so that a backlog of events
-    /// delays neither the acknowledgment of the next one nor the request that pauses them.
+    /// Its deliveries, timers and jobs. They wait apart from its requests, so that a backlog of events delays neither
+    /// the acknowledgment of the next one nor the request that pauses them.
     /// </summary>
     public RequestPermits.Party Background =>
         LazyInitializer.EnsureInitialized(ref field, () => new RequestPermits.Party { Principal = Party });
@@ -54,11 +54,8 @@ internal sealed class RequestAccount(string tenant)
             new(new ConcurrencyLimiterOptions { PermitLimit = MaxCostly, QueueLimit = MaxCostlyQueued })
         );
 
-    /// <summary>Its requests in flight. Only the <see cref="RequestBudget"/> changes this and the next three.</summary>
+    /// <summary>Its requests in flight. Only the <see cref="RequestBudget"/> changes this and the next two.</summary>
     public int InFlight { get; set; }
-
-    /// <summary>Its open streams of live queries, which do not count as in flight.</summary>
-    public int Followers { get; set; }
 
     /// <summary>The memory of its large bodies, and of the responses that wait for their clients.</summary>
     public long Bytes { get; set; }

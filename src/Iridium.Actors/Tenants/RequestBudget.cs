@@ -17,7 +17,6 @@ internal sealed class RequestBudget(NodeEnvironment environment)
 
     private readonly Lock _lock = new();
     private int _inFlight;
-    private int _followers;
     private long _bytes;
 
     /// <summary>The account of operators, who must be able to suspend a tenant whose own account is full.</summary>
@@ -72,29 +71,6 @@ internal sealed class RequestBudget(NodeEnvironment environment)
         {
             account.InFlight--;
             _inFlight--;
-        }
-    }
-
-    /// <summary>Exchanges a request's place for that of a follower.</summary>
-    public bool TryFollow(RequestAccount account, int maxOwn, int maxTotal)
-    {
-        lock (_lock)
-        {
-            if (account.Followers >= maxOwn || _followers >= RoomFor(account.Followers, maxTotal))
-                return false;
-            account.Followers++;
-            _followers++;
-            Leave(account);
-            return true;
-        }
-    }
-
-    public void Unfollow(RequestAccount account)
-    {
-        lock (_lock)
-        {
-            account.Followers--;
-            _followers--;
         }
     }
 

@@ -23,8 +23,6 @@ internal sealed class RequestTicket(RequestBudget budget, RequestAccount account
     /// <summary>Whether it is for <see cref="RequestAccount.Background"/> work, which takes no place.</summary>
     public bool IsBackground { get; init; }
 
-    public bool IsFollower { get; private set; }
-
     /// <summary>The memory that it has reserved.</summary>
     public long Bytes { get; private set; }
 
@@ -45,18 +43,12 @@ internal sealed class RequestTicket(RequestBudget budget, RequestAccount account
                 return true;
             long held = ChargeFor(Bytes);
             long wanted = ChargeFor(bytes);
-            // Followers that do not read must leave room for the tenant's calls.
-            if (IsFollower && wanted > held && account.Bytes > held && account.Bytes + wanted - held > maxBytes / 4)
-                return false;
             if (wanted != held && !budget.TryResize(account, held, wanted, maxBytes))
                 return false;
             Bytes = bytes;
             return true;
         }
     }
-
-    /// <inheritdoc cref="RequestBudget.TryFollow"/>
-    public bool TryBecomeFollower(int maxOwn, int maxTotal) => IsFollower = budget.TryFollow(account, maxOwn, maxTotal);
 
     /// <inheritdoc cref="RequestAccount.IsFull"/>
     public void NoteFull() => budget.NoteFull(account);
@@ -93,9 +85,7 @@ internal sealed class RequestTicket(RequestBudget budget, RequestAccount account
         End();
         ReleasePermit();
         TryResize(0);
-        if (IsFollower)
-            budget.Unfollow(account);
-        else if (!IsBackground)
+        if (!IsBackground)
             budget.Leave(account);
         Telemetry.RecordRequest(account.Tenant, TimeSpan.FromTicks(_cpuTicks));
     }

@@ -12,9 +12,6 @@ namespace Iridium.AspNetCore.Access;
 /// <param name="caller">Null if the sender has no identity.</param>
 internal sealed class RequestAudit(AuditLog log, HttpContext context, IridiumCaller? caller)
 {
-    /// <summary>The parameters whose values are Python.</summary>
-    private static readonly HashSet<string> Expressions = new(["expression"], StringComparer.OrdinalIgnoreCase);
-
     /// <summary>Whether the request's own entry is needed. Otherwise it is written at the debug level.</summary>
     public bool IsNotable { get; set; }
 
@@ -47,22 +44,10 @@ internal sealed class RequestAudit(AuditLog log, HttpContext context, IridiumCal
     public void Reject(ApiProblem problem) =>
         log.Summarize(Scope, caller?.Tenant, $"{problem.Status} {problem.Message} {Detail}".TrimEnd(), isRefusal: true);
 
-    /// <remarks>
-    /// An expression can quote a tenant's data. Whoever holds a link must not fill its tenant's share of the log with
-    /// different queries.
-    /// </remarks>
+    /// <remarks>Whoever holds a link must not fill its tenant's share of the log with different queries.</remarks>
     private string PathOf(HttpRequest request)
     {
-        bool showsQuery = request.QueryString.HasValue && caller is { Roles: not IridiumRoles.None };
-        string query = showsQuery
-            ? $"?{string.Join('&', request.QueryString.Value![1..].Split('&').Select(Mask))}"
-            : "";
+        string? query = caller is { Roles: not IridiumRoles.None } ? request.QueryString.Value : null;
         return Excerpt.Of(UrlSecret.Redact($"{request.PathBase}{request.Path}{query}"), 600, "...");
-
-        static string Mask(string parameter)
-        {
-            string name = parameter.Split('=', 2)[0];
-            return Expressions.Contains(Uri.UnescapeDataString(name)) ? $"{name}=..." : parameter;
-        }
     }
 }

@@ -138,12 +138,6 @@ internal record Guest(string Tenant, string Name)
 
     /// <summary>What the audit log says in place of the URL's secret; null if it has nothing to add.</summary>
     public virtual string? Detail => null;
-
-    /// <summary>Throws an <c>ApiProblem</c> if its URL is no longer valid. A stream asks again and again.</summary>
-    public virtual ValueTask RequireValidAsync() => ValueTask.CompletedTask;
-
-    /// <summary>Returns what the sender may learn of an error in a stream.</summary>
-    public virtual ApiProblem Conceal(ApiProblem problem) => problem;
 }
 
 /// <param name="Type">Its type in JSON Schema.</param>

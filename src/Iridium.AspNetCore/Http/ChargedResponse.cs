@@ -54,11 +54,6 @@ internal sealed class ChargedResponse(HttpContext context, Stream inner, Request
     )
     {
         Audit?.Complete();
-        if (ticket.IsFollower)
-        {
-            await WriteToFollowerAsync(buffer, cancellationToken);
-            return;
-        }
         long held = ticket.Bytes;
         // The writer also has what it has made these bytes from.
         long needed = 2L * buffer.Length;
@@ -111,27 +106,6 @@ internal sealed class ChargedResponse(HttpContext context, Stream inner, Request
     public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
 
     public override void SetLength(long value) => throw new NotSupportedException();
-
-    /// <summary>
-    /// Followers share their value, so only one that lags needs room for it. Without room, that one is cut off. So it
-    /// holds up neither the program's results nor the followers that read.
-    /// </summary>
-    private async Task WriteToFollowerAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken)
-    {
-        long held = ticket.Bytes;
-        Task write = WriteSlicesAsync();
-        if (!write.IsCompleted)
-            ticket.ReleasePermit();
-        bool isCovered = write.IsCompleted || ticket.TryResize(held + WaitingBytes + 3L * buffer.Length);
-        await (isCovered ? write : WaitBrieflyAsync(write));
-        ticket.TryResize(held);
-
-        async Task WriteSlicesAsync()
-        {
-            for (ReadOnlyMemory<byte> rest = buffer; !rest.IsEmpty; rest = rest[Math.Min(SliceBytes, rest.Length)..])
-                await inner.WriteAsync(rest[..Math.Min(SliceBytes, rest.Length)], cancellationToken);
-        }
-    }
 
     private async Task WaitBrieflyAsync(Task write)
     {

@@ -15,8 +15,8 @@ namespace Iridium.AspNetCore.Http;
 /// </remarks>
 internal sealed class ConnectionTable
 {
-    /// <summary>The default limits of requests and of followers, and the anonymous connections.</summary>
-    private const int MaxConnections = 30_000;
+    /// <summary>The default limit of requests, and the anonymous connections.</summary>
+    private const int MaxConnections = 10_000;
 
     /// <summary>Keeps connections from taking the file descriptors that the rest of the process needs.</summary>
     private const int MaxReservedFiles = 5000;

@@ -21,15 +21,6 @@ internal static class EventStream
     /// <summary>Well within the minute after which proxies commonly close a silent response.</summary>
     private const int HeartbeatMilliseconds = 10_000;
 
-    /// <summary>It is still twice as often as proxies need by default.</summary>
-    private const int RareHeartbeatMilliseconds = 30_000;
-
-    /// <summary>
-    /// Heartbeats are most of what idle followers cost (benchmark <c>live</c>), so a tenant with more than this many
-    /// gets rare ones.
-    /// </summary>
-    private const int ManyFollowers = 1000;
-
     public static readonly ApiParameter LastEventId = new(
         "Last-Event-ID",
         "integer",
@@ -37,30 +28,17 @@ internal static class EventStream
         IsHeader: true
     );
 
+    /// <summary>Heartbeats fall on whole seconds, so that many streams wake a thread once.</summary>
+    private static TimeSpan TimeToHeartbeat =>
+        TimeSpan.FromMilliseconds(HeartbeatMilliseconds - Environment.TickCount64 % 1000);
+
     /// <param name="name">The type of the events.</param>
     /// <param name="idOf">Gives what a client sends as <c>Last-Event-ID</c> to continue after an item.</param>
-    public static Task WriteAsync<T>(
+    public static async Task WriteAsync<T>(
         ApiRequest request,
         string name,
         Func<CancellationToken, IAsyncEnumerable<T>> open,
         Func<T, long>? idOf = null
-    ) => WriteMessagesAsync(request, open, item => Message(name, item, idOf?.Invoke(item)));
-
-    public static byte[] Message<T>(string name, T value, long? id = null) =>
-        Frame(name, JsonSerializer.SerializeToUtf8Bytes(value, ApiJson.Options), id);
-
-    /// <param name="json">It must have no line break.</param>
-    public static byte[] Frame(string name, byte[] json, long? id = null) =>
-        [.. Encoding.UTF8.GetBytes($"event: {name}\n{(id is null ? "" : $"id: {id}\n")}data: "), .. json, .. "\n\n"u8];
-
-    /// <param name="opening">What is sent at once, so that the client gets the headers.</param>
-    /// <param name="closing">What precedes the event <c>end</c>.</param>
-    public static async Task WriteMessagesAsync<T>(
-        ApiRequest request,
-        Func<CancellationToken, IAsyncEnumerable<T>> open,
-        Func<T, byte[]> format,
-        string opening = ":\n\n",
-        string closing = ""
     )
     {
         // Once the stream has begun, it can no longer be a 429.
@@ -80,19 +58,20 @@ internal static class EventStream
         Task<bool> next = items.MoveNextAsync().AsTask();
         try
         {
-            await SendAsync(request, Encoding.UTF8.GetBytes(opening));
+            // The client gets the headers at once.
+            await SendAsync(request, ":\n\n"u8.ToArray());
             for (; await WaitAsync(request, next); next = items.MoveNextAsync().AsTask())
             {
                 // One line of output can wake a thousand streams.
                 await request.Ticket.TakePermitAsync().WaitAsync(request.Cancellation);
-                await SendAsync(request, format(items.Current));
+                await SendAsync(request, Message(name, items.Current, idOf?.Invoke(items.Current)));
             }
-            await SendAsync(request, Encoding.UTF8.GetBytes($"{closing}event: end\ndata: {{}}\n\n"));
+            await SendAsync(request, "event: end\ndata: {}\n\n"u8.ToArray());
         }
         catch (Exception failure)
             when (!request.Cancellation.IsCancellationRequested && ProblemOf(failure) is { } problem)
         {
-            await SendAsync(request, Message("problem", (request.Guest?.Conceal(problem) ?? problem).ToBody()));
+            await SendAsync(request, Message("problem", problem.ToBody()));
         }
         finally
         {
@@ -125,11 +104,9 @@ internal static class EventStream
         {
             request.RemoveDeadline();
             // WaitAsync with a timeout would capture a stack trace for each heartbeat.
-            using (var due = new CancellationTokenSource(TimeToHeartbeat(request)))
+            using (var due = new CancellationTokenSource(TimeToHeartbeat))
                 await ((Task)next).WaitAsync(due.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             request.RenewDeadline();
-            if (request.Guest is { } guest)
-                await guest.RequireValidAsync();
             if (await HasLostAccessAsync(request))
                 throw ApiProblem.InvalidToken();
             if (next.IsCompleted)
@@ -138,20 +115,12 @@ internal static class EventStream
         }
     }
 
-    /// <summary>
-    /// Heartbeats fall on whole seconds, so that many streams wake a thread once. Rare ones are spread over their
-    /// period, because streams that began together would each take a buffer of the server in the same second.
-    /// </summary>
-    private static TimeSpan TimeToHeartbeat(ApiRequest request)
-    {
-        long now = Environment.TickCount64;
-        long offset = 1000L * request.GetHashCode();
-        return TimeSpan.FromMilliseconds(
-            request.Ticket.Account.Followers > ManyFollowers
-                ? RareHeartbeatMilliseconds - (now + offset) % RareHeartbeatMilliseconds
-                : HeartbeatMilliseconds - now % 1000
-        );
-    }
+    private static byte[] Message<T>(string name, T value, long? id = null) =>
+        [
+            .. Encoding.UTF8.GetBytes($"event: {name}\n{(id is null ? "" : $"id: {id}\n")}data: "),
+            .. JsonSerializer.SerializeToUtf8Bytes(value, ApiJson.Options),
+            .. "\n\n"u8,
+        ];
 
     /// <summary>A stream must not outlive its token, whether that is one of Iridium's or a JWT.</summary>
     private static async ValueTask<bool> HasLostAccessAsync(ApiRequest request)

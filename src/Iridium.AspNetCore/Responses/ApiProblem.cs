@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Globalization;
 using System.Runtime.InteropServices;
-using System.Text;
 using System.Text.Json;
 using Iridium.Client.Http;
 using Iridium.Palladium;
@@ -32,9 +31,6 @@ internal sealed class ApiProblem(Problem body) : Exception(body.Detail)
             503 => Soon,
             _ => null,
         };
-
-    /// <summary>How long a browser waits before it connects again. It varies, so that not all return at once.</summary>
-    public static int ReconnectMilliseconds => Random.Shared.Next(500, 3000);
 
     private static TimeSpan Soon => TimeSpan.FromSeconds(1);
 
@@ -129,14 +125,6 @@ internal sealed class ApiProblem(Problem body) : Exception(body.Detail)
         ReadOnlyMemory<byte> json = Serialize();
         WriteHeaders(response);
         response.ContentType = "application/problem+json";
-        // EventSource gives up for good after any status but 200, and tries again after a stream has ended.
-        if (Status is 429 or 503 or 504 && IsFromEventSource(response.HttpContext.Request))
-        {
-            response.StatusCode = StatusCodes.Status200OK;
-            response.ContentType = "text/event-stream";
-            byte[] start = Encoding.UTF8.GetBytes($"retry: {ReconnectMilliseconds}\nevent: problem\ndata: ");
-            json = (byte[])[.. start, .. json.Span, .. "\n\n"u8];
-        }
         response.ContentLength = json.Length;
         await response.Body.WriteAsync(json);
     }
@@ -154,8 +142,4 @@ internal sealed class ApiProblem(Problem body) : Exception(body.Detail)
             JsonSerializer.Serialize(writer, body, ApiJson.Options);
         return buffer.WrittenMemory;
     }
-
-    /// <summary>The standard has it send both headers. Other clients read a status, and get it.</summary>
-    private static bool IsFromEventSource(HttpRequest request) =>
-        request.Headers.Accept == "text/event-stream" && request.Headers.CacheControl == "no-cache";
 }

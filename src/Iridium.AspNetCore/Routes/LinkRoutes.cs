@@ -29,19 +29,15 @@ internal sealed class LinkRoutes(IServiceProvider services)
 
     public ApiRoute[] All =>
         [
-            Post("createLink", "/links", IridiumRoles.Read | IridiumRoles.Call)
-                .WithSummary(
-                    "Returns a link to an expression of an instance (role read), or to a function (role call)."
-                )
+            Post("createLink", "/links", IridiumRoles.Call)
+                .WithSummary("Returns a link to a function of an instance.")
                 .Returns<LinkRequest, CreatedLink>(CreateAsync),
             Delete("revokeLinks", "/links", IridiumRoles.Operate)
                 .WithSummary("Revokes all links that the tenant has made so far.")
                 .Runs(request =>
                     new IridiumTenants(Node).RevokeLinksAsync(request.Client.Tenant, request.Cancellation)
                 ),
-            OnLink("openLink", "GET")
-                .WithSummary("Shows a page with a button, or streams the link's expression. It changes nothing.")
-                .Writes(OpenAsync),
+            OnLink("openLink", "GET").WithSummary("Shows a page with a button. It changes nothing.").Writes(OpenAsync),
             OnLink("checkLink", "HEAD").WithSummary("Shows whether a link is valid.").Writes(OpenAsync),
             OnLink("useLink", "POST")
                 .WithSummary("Sends the link's call, with the JSON or the form as further arguments.")
@@ -72,7 +68,7 @@ internal sealed class LinkRoutes(IServiceProvider services)
     {
         IHeaderDictionary headers = request.Context.Response.Headers;
         headers.AccessControlAllowMethods = "GET, HEAD, POST";
-        headers.AccessControlAllowHeaders = "Content-Type, Idempotency-Key, Last-Event-ID, *";
+        headers.AccessControlAllowHeaders = "Content-Type, Idempotency-Key, *";
         headers.AccessControlMaxAge = "600";
         return Task.CompletedTask;
     }
@@ -135,8 +131,6 @@ internal sealed class LinkRoutes(IServiceProvider services)
 
     private async Task<CreatedLink> CreateAsync(ApiRequest request, LinkRequest body)
     {
-        if (!request.Caller.HasAny(body.Function is null ? IridiumRoles.Read : IridiumRoles.Call))
-            throw ApiProblem.Forbidden("A link to an expression needs the role read, and one to a function call.");
         TimeSpan? lifetime = body.ExpiresIn is { } time ? Duration.Parse($"{time}", "expiresIn", Duration.Max) : null;
         var id = ProgramId.Parse(request.Client.Tenant, body.Program);
         string api = await request.GetPublicUrlAsync();
@@ -157,14 +151,17 @@ internal sealed class LinkRoutes(IServiceProvider services)
             ?? throw ApiProblem.NotFound(
                 "There is no such link. Check that all of it was copied, or ask for a new one."
             );
-        var holder = new Holder(link, links, _tokens);
+        var holder = new Holder(link, links);
         context.Features.Set<Guest>(holder);
-        if (!HttpMethods.IsOptions(context.Request.Method))
-            await holder.RequireValidAsync();
+        if (!HttpMethods.IsOptions(context.Request.Method) && !await IsValidAsync(link, links))
+            throw Gone;
         if (HttpMethods.IsPost(context.Request.Method))
             CountUse(link);
         return holder;
     }
+
+    private async ValueTask<bool> IsValidAsync(LinkContent link, LinkIssuer links) =>
+        await links.IsCurrentAsync(link) && (link.Token.Length == 0 || await _tokens.IsValidAsync(link.Token));
 
     /// <summary>Whoever has one link must not be able to use up its tenant's rate or storage.</summary>
     private void CountUse(LinkContent link)
@@ -188,24 +185,14 @@ internal sealed class LinkRoutes(IServiceProvider services)
     private async Task OpenAsync(ApiRequest request)
     {
         LinkContent link = await RequireAliveAsync(request);
-        if (!link.IsQuery)
-        {
-            string label = char.ToUpperInvariant(link.Function[0]) + link.Function[1..].Replace('_', ' ');
-            await LinkPage.WriteAsync(request.Context.Response, label, "Press the button to confirm.", hasButton: true);
-        }
-        else if (HttpMethods.IsGet(request.Context.Request.Method))
-            await LiveRoutes.WriteAsync(request, link.ProgramId, link.Expression, link);
+        string label = char.ToUpperInvariant(link.Function[0]) + link.Function[1..].Replace('_', ' ');
+        await LinkPage.WriteAsync(request.Context.Response, label, "Press the button to confirm.", hasButton: true);
     }
 
     private async Task UseAsync(ApiRequest request)
     {
         LinkContent link = await RequireAliveAsync(request);
         HttpContext context = request.Context;
-        if (link.IsQuery)
-        {
-            context.Response.Headers.Allow = "GET, HEAD";
-            throw new ApiProblem(405, "method-not-allowed", "This link only shows a value. Open it with GET.");
-        }
         bool isForm = context.Request.HasFormContentType;
         JsonArguments arguments = isForm
             ? await ReadFormAsync(request)
@@ -222,18 +209,10 @@ internal sealed class LinkRoutes(IServiceProvider services)
             await request.WriteAsync(new AcceptedCall(id.ToString()));
     }
 
-    private sealed record Holder(LinkContent Link, LinkIssuer Links, TokenCache Tokens) : Guest(Link.Tenant, "link")
+    private sealed record Holder(LinkContent Link, LinkIssuer Links) : Guest(Link.Tenant, "link")
     {
         public override bool IsAudited => true;
 
         public override string Detail => Link.Describe();
-
-        public override ApiProblem Conceal(ApiProblem problem) => LinkRoutes.Conceal(problem);
-
-        public override async ValueTask RequireValidAsync()
-        {
-            if (!await Links.IsCurrentAsync(Link) || (Link.Token.Length > 0 && !await Tokens.IsValidAsync(Link.Token)))
-                throw Gone;
-        }
     }
 }

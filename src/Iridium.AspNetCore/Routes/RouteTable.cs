@@ -17,7 +17,6 @@ internal sealed class RouteTable
         ApiRoute[] rows =
         [
             .. CallRoutes.All,
-            LiveRoutes.Follow,
             .. ListRoutes.All,
             .. ProgramRoutes.All,
             .. FailureRoutes.All,

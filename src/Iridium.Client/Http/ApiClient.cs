@@ -34,12 +34,6 @@ internal sealed class ApiException(Received<Problem> problem)
     public string? Advice { get; set; }
 }
 
-/// <param name="Id">The latest id in its stream; null if there was none.</param>
-internal sealed record ServerEvent(string Type, string Data, string? Id)
-{
-    public JsonElement Json => JsonElement.Parse(Data, new JsonDocumentOptions { MaxDepth = 256 });
-}
-
 /// <summary>
 /// Sends single requests to the HTTP API of one node, for <see cref="ApiConnection"/> and the command line.
 /// </summary>
@@ -52,11 +46,8 @@ internal sealed record ApiClient(HttpClient Http, string Address, CancellationTo
 {
     private const string EventStream = "text/event-stream";
 
-    /// <summary>A node sends a heartbeat at least every 30 s. A machine that has vanished closes nothing.</summary>
+    /// <summary>A node sends a heartbeat every 10 s. A machine that has vanished closes nothing.</summary>
     private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(45);
-
-    /// <summary>The id of the stream to continue; otherwise null.</summary>
-    public string? LastEventId { get; init; }
 
     /// <summary>Null for the token's own tenant, or the default one.</summary>
     public string? Tenant { get; init; }
@@ -112,15 +103,8 @@ internal sealed record ApiClient(HttpClient Http, string Address, CancellationTo
     /// <summary>
     /// Reads server-sent events until the server ends the stream. With a body, the request is a POST.
     /// </summary>
-    public IAsyncEnumerable<Received<T>> ReadEventsAsync<T>(
-        string path,
-        object? body = null,
-        string? idempotencyKey = null
-    ) => ReadStreamAsync(path, body, idempotencyKey).Select(next => new Received<T>(next.Json));
-
-    /// <inheritdoc cref="ReadEventsAsync"/>
     /// <remarks><c>SseParser</c> hides the heartbeats, and so cannot tell a quiet stream from a dead one.</remarks>
-    public async IAsyncEnumerable<ServerEvent> ReadStreamAsync(
+    public async IAsyncEnumerable<Received<T>> ReadEventsAsync<T>(
         string path,
         object? body = null,
         string? idempotencyKey = null
@@ -139,22 +123,20 @@ internal sealed record ApiClient(HttpClient Http, string Address, CancellationTo
         using var reader = new StreamReader(
             await response.Content.ReadAsStreamAsync(Cancellation).ConfigureAwait(false)
         );
-        var next = new ServerEvent("", "", null);
+        (string? type, string? data) = (null, null);
         while (await UnlessSilentAsync(late => reader.ReadLineAsync(late).AsTask()).ConfigureAwait(false) is { } line)
         {
-            next = line.Split(": ", 2) switch
+            if (line.Split(": ", 2) is ["event", var name])
+                type = name;
+            else if (line.Split(": ", 2) is ["data", var text])
+                data = text;
+            else if (line.Length == 0 && data is not null)
             {
-                ["event", var type] => next with { Type = type },
-                ["data", var data] => next with { Data = data },
-                ["id", var id] => next with { Id = id },
-                _ => next,
-            };
-            if (line.Length == 0 && next.Data.Length > 0)
-            {
-                if (next.Type == "end")
+                if (type == "end")
                     yield break;
-                yield return next.Type == "problem" ? throw new ApiException(new(next.Json)) : next;
-                next = next with { Type = "", Data = "" };
+                var json = JsonElement.Parse(data, new JsonDocumentOptions { MaxDepth = 256 });
+                yield return type == "problem" ? throw new ApiException(new(json)) : new Received<T>(json);
+                (type, data) = (null, null);
             }
         }
         throw new HttpRequestException("the connection was closed");
@@ -175,8 +157,6 @@ internal sealed record ApiClient(HttpClient Http, string Address, CancellationTo
         request.Headers.ExpectContinue = body is HttpContent || request.Content?.Headers.ContentLength > 1 << 16;
         if (idempotencyKey is not null)
             request.Headers.Add("Idempotency-Key", idempotencyKey);
-        if (LastEventId is not null)
-            request.Headers.Add("Last-Event-ID", LastEventId);
         if (Tenant is not null)
             request.Headers.Add("Iridium-Tenant", Tenant);
         if (Token is { Length: > 0 })
@@ -245,14 +225,11 @@ internal sealed record ApiClient(HttpClient Http, string Address, CancellationTo
         }
 
         // The web server and an application's own authorization respond before the API does.
-        return (int)response.StatusCode switch
-        {
-            (401 or 403) and var status => Rejection(status, "The application rejected the request's credentials."),
-            414 => Rejection(413, "The URL is too long for the server. Use a shorter expression."),
-            _ => NotAnApi(response.StatusCode),
-        };
-
-        static ApiException Rejection(int status, string detail) =>
-            new(new(JsonElement.Parse($$"""{"status":{{status}},"detail":"{{detail}}"}""")));
+        if (response.StatusCode is not (HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden))
+            return NotAnApi(response.StatusCode);
+        const string Detail = "The application rejected the request's credentials.";
+        return new ApiException(
+            new(JsonElement.Parse($$"""{"status":{{(int)response.StatusCode}},"detail":"{{Detail}}"}"""))
+        );
     }
 }

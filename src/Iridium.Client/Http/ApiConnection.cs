@@ -1,5 +1,4 @@
 using System.Net;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Microsoft.Extensions.Options;
 
@@ -72,38 +71,6 @@ internal sealed class ApiConnection(
             timeout == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : timeout - _time.GetElapsedTime(began);
     }
 
-    /// <summary>Reads a live query. Once it has begun, it waits for a node however long that takes.</summary>
-    public async IAsyncEnumerable<ServerEvent> FollowAsync(
-        string tenant,
-        string program,
-        string expression,
-        [EnumeratorCancellation] CancellationToken cancellationToken
-    )
-    {
-        using HttpClient http = clients.CreateClient(ClientName);
-        long began = _time.GetTimestamp();
-        int node = 0;
-        IAsyncEnumerable<ServerEvent> events = LiveQueryStream.ReadAsync(Connect, program, expression, RecoverAsync);
-        await foreach (ServerEvent next in events.ConfigureAwait(false))
-            yield return next;
-
-        ApiClient Connect() => ClientOf(http, node = _node, tenant, cancellationToken);
-
-        async Task<bool> RecoverAsync(Exception failure, int failures, bool hasBegun)
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            var rejection = failure as ApiException;
-            if (rejection is null && !IsLost(failure))
-                return false;
-            TimeSpan pause = BackOff(node, rejection, failures);
-            bool isLate = !hasBegun && _time.GetElapsedTime(began) + pause >= options.Value.Timeout;
-            if (isLate || (rejection is not null && !IsTransient(rejection)))
-                throw GiveUp(call: null, failure, wasInDoubt: false);
-            await Task.Delay(pause, _time, cancellationToken).ConfigureAwait(false);
-            return true;
-        }
-    }
-
     /// <summary>Whether no node has replied. A proxy reports that with a status of its own.</summary>
     private static bool IsLost(Exception failure) =>
         failure is IOException or OperationCanceledException
@@ -127,7 +94,7 @@ internal sealed class ApiConnection(
                 };
 
     /// <summary>A newer node can send what this release cannot read, and a proxy anything.</summary>
-    public static Exception ExceptionOf(ApiException rejection)
+    private static Exception ExceptionOf(ApiException rejection)
     {
         try
         {
@@ -167,13 +134,6 @@ internal sealed class ApiConnection(
             + TimeSpan.FromMilliseconds(Random.Shared.Next(50 << Math.Min(attempt, 5)));
     }
 
-    private ApiClient ClientOf(HttpClient http, int node, string tenant, CancellationToken cancellationToken) =>
-        new(http, ApiClient.AddressOf(options.Value.Addresses[node])!, cancellationToken)
-        {
-            Tenant = tenant,
-            Token = options.Value.Token,
-        };
-
     private async Task<Received<T>> SendOnceAsync<T>(
         ApiOperation operation,
         int node,
@@ -186,7 +146,11 @@ internal sealed class ApiConnection(
         if (!operation.IsDeploy)
             patience.CancelAfter((operation.IsPrompt ? wait : options.Value.Timeout) + Grace);
         using HttpClient http = clients.CreateClient(ClientName);
-        ApiClient api = ClientOf(http, node, operation.Tenant, patience.Token);
+        var api = new ApiClient(http, ApiClient.AddressOf(options.Value.Addresses[node])!, patience.Token)
+        {
+            Tenant = operation.Tenant,
+            Token = options.Value.Token,
+        };
         using HttpResponseMessage response = await api.OpenAsync(
                 operation.Method,
                 operation.Path(wait),

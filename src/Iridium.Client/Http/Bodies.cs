@@ -14,14 +14,12 @@ internal sealed record QueryBody
     public required string Expression { get; init; }
 }
 
-/// <summary>Asks for a link to an expression, or to a function.</summary>
+/// <summary>Asks for a link to a function.</summary>
 internal sealed record LinkRequest
 {
     public required string Program { get; init; }
 
-    public string? Expression { get; init; }
-
-    public string? Function { get; init; }
+    public required string Function { get; init; }
 
     /// <summary>Those that the link fixes, as in the body of a call.</summary>
     public JsonElement? Arguments { get; init; }

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net;
-using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using Iridium.Palladium;
@@ -179,55 +178,23 @@ internal sealed class HttpIridiumClient : IIridiumClient, IEventBatchPublisher
             return Read<T>(await api.SendAsync<JsonElement>(query, cancellationToken).ConfigureAwait(false));
         }
 
-        public async IAsyncEnumerable<T> FollowAsync<T>(
-            string expression,
-            Action<Exception>? onError = null,
-            [EnumeratorCancellation] CancellationToken cancellationToken = default
-        )
-        {
-            ArgumentException.ThrowIfNullOrWhiteSpace(expression);
-            await foreach (
-                ServerEvent next in api.FollowAsync(id.Tenant, Path, expression, cancellationToken)
-                    .ConfigureAwait(false)
-            )
-            {
-                Exception? error = next.Type == "error" ? ApiConnection.ExceptionOf(new(new(next.Json))) : null;
-                if (error is null)
-                    yield return Read<T>(new(next.Json));
-                else if (onError is null || error is InvalidResultException)
-                    throw error;
-                else
-                    onError(error);
-            }
-        }
-
-        public Task<Uri> CreateLinkAsync(
+        public async Task<Uri> CreateLinkAsync(
             string function,
             IReadOnlyList<object?> arguments,
             LinkOptions? options = null,
             CancellationToken cancellationToken = default
-        ) => CreateLinkAsync(LinkRequest.Of(id, function, arguments, options), options?.ExpiresIn, cancellationToken);
-
-        public Task<Uri> CreateQueryLinkAsync(
-            string expression,
-            TimeSpan? expiresIn = null,
-            CancellationToken cancellationToken = default
-        ) =>
-            CreateLinkAsync(
-                new LinkRequest { Program = id.Name, Expression = expression },
-                expiresIn,
-                cancellationToken
-            );
-
-        public override string ToString() => id.ToString();
-
-        private async Task<Uri> CreateLinkAsync(LinkRequest link, TimeSpan? lifetime, CancellationToken token)
+        )
         {
-            if (lifetime is { } time)
+            var link = LinkRequest.Of(id, function, arguments, options);
+            if (options?.ExpiresIn is { } time)
                 link = link with { ExpiresIn = JsonSerializer.SerializeToElement(Format(time)) };
             var operation = new ApiOperation(id.Tenant, HttpMethod.Post, _ => "/links", link);
-            return new Uri((await api.SendAsync<CreatedLink>(operation, token).ConfigureAwait(false)).Value.Url);
+            return new Uri(
+                (await api.SendAsync<CreatedLink>(operation, cancellationToken).ConfigureAwait(false)).Value.Url
+            );
         }
+
+        public override string ToString() => id.ToString();
 
         private async Task<Received<T>> InvokeAsync<T>(
             string route,

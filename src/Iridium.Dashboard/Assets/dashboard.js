@@ -230,47 +230,19 @@
     return (...values) => { clearTimeout(timer); timer = setTimeout(action, delay, ...values); };
   }
 
-  let changes, changedAt = 0, shownAt = 0, restsUntil = 0, refreshTimer;
-
-  /** A program's page has a live query that says when to load it. A hidden tab gives up that connection, of which a browser has few. */
-  function follow() {
-    const isWanted = !document.hidden && document.querySelector('[data-follow=true]');
-    if (!isWanted) changes?.close();
-    if (!isWanted || (changes && changes.readyState !== EventSource.CLOSED)) return;
-    changes = new EventSource(location.href);
-    for (const type of ['value', 'end']) changes.addEventListener(type, () => {
-      changedAt = performance.now();
-      if (refreshTimer) refreshAfter(restsUntil - changedAt);
-    });
-  }
-
   /** A slow page is refreshed less often, so that an open tab never keeps a node busy. */
   async function refresh() {
-    refreshTimer = null;
     const began = performance.now();
-    let age = 0;
     const isSelecting = !getSelection().isCollapsed || document.activeElement?.tagName === 'SELECT' || document.querySelector('.select :checked');
     // A refresh of the old address would overtake the page that the user has asked for.
-    if (main().dataset.live === 'true' && !document.hidden && !isSelecting && !pendingSteps && !isLoading && !document.querySelector('dialog[open]')) {
+    if (main().dataset.live === 'true' && !document.hidden && !isSelecting && !pendingSteps && !isLoading && !document.querySelector('dialog[open]'))
       await show(location.href);
-      // After a slow replay, parts of the page are this many milliseconds older than its request, and can lack a change.
-      age = Number(document.querySelector('[data-age]')?.dataset.age ?? 0);
-      shownAt = began - age;
-    }
-    const rest = Math.min(15000, Math.max(250, 5 * (performance.now() - began)));
-    restsUntil = performance.now() + rest;
-    follow();
-    // Output and pending calls are stored just after their commit. What has no commit, such as a passivation, can wait.
-    const isQuiet = changes?.readyState === EventSource.OPEN && shownAt > changedAt + 1000;
-    refreshAfter(changedAt > began - age ? rest : isQuiet ? 15000 : Math.max(2000, rest));
+    refreshAfter(Math.min(15000, Math.max(2000, 5 * (performance.now() - began))));
   }
 
   function refreshAfter(delay) {
-    clearTimeout(refreshTimer);
-    refreshTimer = setTimeout(refresh, document.querySelector('[data-loading]') ? Math.min(500, delay) : delay);
+    setTimeout(refresh, document.querySelector('[data-loading]') ? Math.min(500, delay) : delay);
   }
-
-  document.addEventListener('visibilitychange', follow);
 
   const filterSoon = debounce(filter, 150);
   document.addEventListener('input', ({ target }) => {
@@ -330,6 +302,5 @@
     if (place) history.replaceState(null, '', place.dataset.place);
     loadParts();
     refreshAfter(2000);
-    follow();
   });
 })();

@@ -26,7 +26,6 @@ internal static class ProgramPage
 
     public static async Task<Html> RenderAsync(Visit visit)
     {
-        var replays = new PageReplays(visit);
         ProgramDescription program = await visit.Program.DescribeAsync(visit.Cancellation);
         int skip = visit.Count("skip") ?? 0;
         // Null while it is loading.
@@ -37,10 +36,10 @@ internal static class ProgramPage
         Html settled = None;
         try
         {
-            state = await ReadStateAsync(visit, replays, program);
+            state = await ReadStateAsync(visit, program);
             // The timeline uses the history that was loaded for the state.
             if (program.IsDurable)
-                timeline = state is null ? null : await ReadTimelineAsync(replays, program, skip);
+                timeline = state is null ? null : await ReadTimelineAsync(visit, program, skip);
             if (program.LastFailure is not null)
                 laterVersion = await FindLaterVersionAsync(visit, program.Id, program.LastFailure);
             if (program is { LastFailure: not null, IsDurable: true })
@@ -63,11 +62,11 @@ internal static class ProgramPage
             : None;
         Html content = $"""
             {TitleBar(heading, Status(program.Status), $"{NotebookPages.LinkFrom(visit, program.Id)}{buttons}")}
-            <div id="result" data-keep data-follow="{program.IsDurable}" aria-live="polite"></div>
+            <div id="result" data-keep aria-live="polite"></div>
             {Facts(visit, program)}
             <div>{problem}{lastFailure}
               {RejectionNotice(visit, program)}</div>
-            <div class="columns" data-age="{Math.Ceiling(replays.Age.TotalMilliseconds)}">
+            <div class="columns">
               <div>{Card("Timeline", timeline is null ? Loading : Timeline(visit, program, timeline, skip))}
                 {await OutputView.RenderAsync(visit, program)}
                 <div class="late">{ProgramActions.RestoreForm(visit, program, timeline ?? [])}</div></div>
@@ -116,11 +115,11 @@ internal static class ProgramPage
         return rows.IsEmpty ? None : Card("Waiting for", $"""<ul class="list">{rows}</ul>""");
     }
 
-    private static async Task<State?> ReadStateAsync(Visit visit, PageReplays replays, ProgramDescription program)
+    private static async Task<State?> ReadStateAsync(Visit visit, ProgramDescription program)
     {
         if (program.IsDurable)
         {
-            return await replays.ReadAsync(program, "state", (history, _) =>
+            return await ReplayAsync(visit, program, "state", (history, _) =>
             {
                 history.GoTo(history.End);
                 return new State(history.GetVariables(), history.Timers, history.Frames);
@@ -136,14 +135,27 @@ internal static class ProgramPage
         );
     }
 
-    private static Task<List<TimelineEntry>?> ReadTimelineAsync(
-        PageReplays replays,
-        ProgramDescription program,
-        int skip
-    ) =>
-        replays.ReadAsync(program, $"timeline {skip}", (history, cancellation) =>
+    private static Task<List<TimelineEntry>?> ReadTimelineAsync(Visit visit, ProgramDescription program, int skip) =>
+        ReplayAsync(visit, program, $"timeline {skip}", (history, cancellation) =>
             history.GetTimeline(cancellation).Skip(skip).Take(TimelinePage + 1).ToList()
         );
+
+    /// <summary>Reads from a program's latest history, through <see cref="BackgroundReads"/>.</summary>
+    /// <returns>Null while there is no result.</returns>
+    private static Task<T?> ReplayAsync<T>(
+        Visit visit,
+        ProgramDescription program,
+        string part,
+        Func<IProgramHistory, CancellationToken, T> read
+    )
+        where T : class
+    {
+        IridiumClient client = visit.Client;
+        HistoryCache histories = visit.Site.Histories;
+        return visit.Site.Reads.ReadAsync(program, part, idle =>
+            histories.UseAsync(client, program, null, history => read(history, idle), idle)
+        );
+    }
 
     private static Html FailureNotice(
         Visit visit,

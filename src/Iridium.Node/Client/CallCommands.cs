@@ -19,11 +19,6 @@ internal static class CallCommands
         var arguments = new ListArgument("arguments", "JSON, or else strings; name=value is a named argument");
         var id = new TextArgument("id", "The call id that `send` printed");
         var expression = new TextArgument("expression", "A Python expression over the program's variables");
-        var follow = new FlagOption(
-            "--follow",
-            "Print the value again whenever it changes, until the program is deleted",
-            "-f"
-        );
         var key = new TextOption(
             "--idempotency-key",
             "key",
@@ -96,15 +91,12 @@ internal static class CallCommands
             new ClientCommand(
                 "query",
                 "Print the value of an expression, and change nothing: iridium query order/7 status",
-                [program, expression, follow],
+                [program, expression],
                 async session =>
                 {
                     string path = ApiPath.Of(session.Get(program));
                     var body = new QueryBody { Expression = session.Get(expression) };
-                    if (session.Get(follow))
-                        await FollowAsync(session, path, body.Expression);
-                    else
-                        session.PrintJson((await session.Api.PostAsync<JsonElement>($"/query/{path}", body)).Json);
+                    session.PrintJson((await session.Api.PostAsync<JsonElement>($"/query/{path}", body)).Json);
                 }
             ),
         ];
@@ -129,23 +121,6 @@ internal static class CallCommands
         {
             return await WaitAsync(session, id, null);
         }
-    }
-
-    private static async Task FollowAsync(ClientSession session, string program, string expression)
-    {
-        await foreach (
-            ServerEvent next in LiveQueryStream.ReadAsync(() => session.Api, program, expression, RecoverAsync)
-        )
-        {
-            if (next.Type == "error")
-                session.PrintError(new ApiException(new(next.Json)));
-            else
-                session.PrintJson(next.Json);
-            session.Output.Flush();
-        }
-
-        async Task<bool> RecoverAsync(Exception failure, int failures, bool hasBegun) =>
-            hasBegun && ClientSession.IsOutage(failure) && await session.WaitToReconnectAsync(failures);
     }
 
     /// <summary>A mistyped id is still an id, and the server says what is wrong with it.</summary>

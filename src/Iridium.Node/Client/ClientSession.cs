@@ -92,7 +92,7 @@ internal sealed record ClientSession(ParseResult Words, ApiClient Api, bool Json
         }
         catch (ApiException rejected)
         {
-            PrintError(rejected);
+            Errors.Write(Json ? $"{TextSanitizer.Of(rejected.Json.GetRawText())}\n" : Describe(rejected));
             return ExitCode.Stopped;
         }
         catch (CommandFailedException)
@@ -160,9 +160,6 @@ internal sealed record ClientSession(ParseResult Words, ApiClient Api, bool Json
         if (!Json)
             Output.WriteLine(Sanitize(text));
     }
-
-    public void PrintError(ApiException rejected) =>
-        Errors.Write(Json ? $"{TextSanitizer.Of(rejected.Json.GetRawText())}\n" : Describe(rejected));
 
     public void Warn(string text) => Errors.WriteLine(Sanitize(text));
 

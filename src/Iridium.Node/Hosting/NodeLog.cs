@@ -67,7 +67,7 @@ internal static class NodeLog
             // These log the path of every request, which can have the secret of a link or a webhook.
             .MinimumLevel.Override("Microsoft.AspNetCore.Hosting", withoutPaths)
             .MinimumLevel.Override("Microsoft.AspNetCore.Routing", withoutPaths)
-            // At any other level, each request gets a log scope and an activity that nothing reads (benchmark `live`).
+            // At any other level, each request gets a log scope and an activity that nothing reads.
             .MinimumLevel.Override("Microsoft.AspNetCore.Hosting.Diagnostics", LevelAlias.Off)
             .MinimumLevel.Override("Microsoft.Extensions.Diagnostics.HealthChecks", LevelAlias.Off)
             .WriteTo.Conditional(IsAudit, sink => WriteToFile(sink, auditFile, MaxAuditFiles))

@@ -3,7 +3,7 @@ using Iridium.Runtime.Protocol;
 
 namespace Iridium.Runtime.Programs;
 
-// What a link opens: one function or one expression of one instance.
+// What a link opens: one function of one instance.
 internal sealed partial class LinkContent
 {
     /// <summary>The URL is a third longer, and servers and proxies accept a request line of 8 KB.</summary>
@@ -16,9 +16,6 @@ internal sealed partial class LinkContent
     public static readonly TimeSpan MaxLifetime = TimeSpan.FromDays(3650);
 
     public ProgramId ProgramId => ProgramId.Parse(Tenant, Program);
-
-    /// <summary>Whether it shows its <see cref="Expression"/>, instead of calling its <see cref="Function"/>.</summary>
-    public bool IsQuery => Expression.Length > 0;
 
     /// <summary>Returns the link of a program's <c>link()</c>.</summary>
     /// <param name="cause">Identifies that request, so that a repetition cannot be used once more.</param>
@@ -36,8 +33,7 @@ internal sealed partial class LinkContent
     /// <exception cref="ArgumentException">The link cannot be made.</exception>
     public void Begin(DateTimeOffset now, TimeSpan? lifetime)
     {
-        if (!IsQuery)
-            Names.ValidateNonEmpty(Function, null!, "function's name");
+        Names.ValidateNonEmpty(Function, null!, "function's name");
         // In a test, the name begins with that of the function's module.
         if (Function.Split(':')[^1].StartsWith('_'))
             throw new ArgumentException(
@@ -47,23 +43,20 @@ internal sealed partial class LinkContent
             throw new ArgumentException($"A link must expire in the future, and within {MaxLifetime.Days:N0} days.");
         if (CalculateSize() > MaxBytes)
             throw new ArgumentException(
-                $"A link holds {MaxBytes:N0} bytes, and this one needs {CalculateSize():N0}. Keep large data and "
-                    + "long expressions in the program, and refer to them."
+                $"A link holds {MaxBytes:N0} bytes, and this one needs {CalculateSize():N0}. Keep large data in "
+                    + "the program, and refer to it."
             );
         ExpiresAt = (now + (lifetime ?? DefaultLifetime)).ToUnixTimeMilliseconds();
     }
 
-    /// <summary>Says what it opens, for the audit log. An expression or an argument could contain data.</summary>
-    public string Describe() => $"link {Id:x} to {(IsQuery ? "an expression" : $"{Function}()")} of {Program}";
+    /// <summary>Says what it opens, for the audit log. An argument could contain data.</summary>
+    public string Describe() => $"link {Id:x} to {Function}() of {Program}";
 
     public bool HasExpired(DateTimeOffset now) => now.ToUnixTimeMilliseconds() >= ExpiresAt;
 
     /// <summary>Returns whether an instance is the link's own, and not a later one of that name.</summary>
-    /// <param name="run">
-    /// The number of a service's run, because after <c>end(delete=True)</c> its successor has the same row. It is 0 for
-    /// a one-shot program, which stays the same when it restarts.
-    /// </param>
-    public bool Opens(long instance, int run) => instance == Instance && (run == 0 || run == Restarts + 1);
+    /// <param name="restarts">After <c>end(delete=True)</c>, only this tells a successor in the same row apart.</param>
+    public bool Opens(long instance, int restarts) => instance == Instance && restarts == Restarts;
 
     /// <param name="nonce">Tells this use from all others.</param>
     public LinkUse ToUse(long nonce, bool isForm) =>

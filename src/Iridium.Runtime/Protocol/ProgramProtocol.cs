@@ -328,17 +328,7 @@ internal sealed record CancelCall(string Key) : IRequest;
 /// <summary>
 /// Evaluates a Python expression on a copy of the program. The reply is <see cref="Returned"/> or <see cref="Failed"/>.
 /// </summary>
-internal sealed record Query(string Expression) : IRequest
-{
-    /// <summary>Null unless it is an evaluation of a live query, which does not keep the program in memory.</summary>
-    public LiveMark? Live { get; init; }
-}
-
-/// <param name="Sequence">A journal entry that is committed. An activation that lacks it has been replaced.</param>
-/// <param name="Run">
-/// For a service, the run that is followed, because a later one has only the name in common with it; otherwise 0.
-/// </param>
-internal sealed record LiveMark(long Sequence, int Run);
+internal sealed record Query(string Expression) : IRequest;
 
 internal sealed record Inspect(int TraceInstructions) : IRequest
 {

@@ -44,13 +44,11 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ImageCache images, IEn
 
     private ProgramId Id => runtime.Context.Id;
 
-    private Failed Deleted => new(FailureKind.NotFound, $"The program '{Id}' was deleted.");
-
     public void Add(DeliveredRequest delivery)
     {
         const string NotPython = "is not a Python program, so it has no variables to query";
         if (runtime.Execution.IsNameFree)
-            runtime.Respond(delivery, Deleted);
+            runtime.Respond(delivery, new Failed(FailureKind.NotFound, $"The program '{Id}' was deleted."));
         else if (runtime.Execution.Current?.Calls is null)
             runtime.Respond(delivery, new Failed(FailureKind.Rejected, $"'{Id}' {NotPython}."));
         else if (_queue.Count >= MaxQueued)
@@ -89,8 +87,6 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ImageCache images, IEn
     private IResponse? TryEvaluate(Query request, out bool hasCompiled)
     {
         hasCompiled = false;
-        if (request.Live is { Run: > 0 and var run } && (runtime.Execution.Run > run || runtime.Execution.IsNameFree))
-            return Deleted;
         try
         {
             if (_evaluation is null)

@@ -127,20 +127,15 @@ public sealed class HelpdeskTests(HelpdeskApplication application) : IClassFixtu
     }
 
     [Fact]
-    public async Task A_link_shows_the_status_of_a_ticket_without_a_sign_in()
+    public async Task Only_its_company_sees_the_status_of_a_ticket()
     {
-        using HttpClient company = await SignInAsync("linked"),
-            anonymous = application.CreateClient();
+        using HttpClient company = await SignInAsync("queried"),
+            other = await SignInAsync("curious");
         string id = await OpenAsync(company, "Ada", "Help");
         await application.Clock.AdvanceAsync(TimeSpan.FromDays(2));
 
-        Uri? link = await company.GetFromJsonAsync<Uri>($"/tickets/{id}/status-link");
-        using var stream = new StreamReader(await anonymous.GetStreamAsync(link));
-
-        string? line;
-        do line = await stream.ReadLineAsync();
-        while (line?.StartsWith("data:", StringComparison.Ordinal) == false);
-        Assert.Equal("data: \"escalated\"", line);
+        Assert.Equal("escalated", await company.GetFromJsonAsync<string>($"/tickets/{id}/status"));
+        Assert.Equal(HttpStatusCode.NotFound, (await other.GetAsync($"/tickets/{id}/status")).StatusCode);
     }
 
     /// <summary>Each example of the page for customers runs on a ticket that is answered after a day.</summary>

@@ -22,7 +22,7 @@ public static class TicketRoutes
         tickets.MapPost("/", CreateAsync);
         tickets.MapDelete("/{id:regex(^[0-9a-f]+$):length(12)}", EraseAsync);
         tickets.MapPost("/{id}/answers", AnswerAsync);
-        tickets.MapGet("/{id}/status-link", LinkToStatusAsync);
+        tickets.MapGet("/{id}/status", GetStatusAsync);
     }
 
     private static async Task<Ticket> CreateAsync(TicketCreated created, ClaimsPrincipal user, HelpdeskDb db)
@@ -70,13 +70,13 @@ public static class TicketRoutes
         await iridium.ForTenant(user.Company()).EraseSubjectAsync(id);
     }
 
-    /// <summary>Returns a URL at which the page follows a variable of the ticket's automation.</summary>
-    private static async Task<IResult> LinkToStatusAsync(string id, ClaimsPrincipal user, IIridiumClient iridium)
+    /// <summary>Returns a variable of the ticket's automation.</summary>
+    private static async Task<IResult> GetStatusAsync(string id, ClaimsPrincipal user, IIridiumClient iridium)
     {
         try
         {
             IProgramHandle automation = iridium.ForTenant(user.Company()).GetProgram("rules", id);
-            return Results.Ok(await automation.CreateQueryLinkAsync("status", TimeSpan.FromDays(1)));
+            return Results.Ok(await automation.QueryAsync<string>("status"));
         }
         catch (ProgramNotFoundException)
         {

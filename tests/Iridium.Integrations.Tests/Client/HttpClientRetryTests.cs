@@ -56,42 +56,6 @@ public sealed class HttpClientRetryTests(SecuredApplication node) : IClassFixtur
     }
 
     [Fact]
-    public async Task A_live_query_continues_on_the_next_node_and_repeats_no_value()
-    {
-        ProgramHandle cart = node.Client.GetProgram("cart", "followed");
-        await cart.CallAsync<int>("add", ["tea"]);
-        Fault[] faults = [BreaksAfterValue, .. Enumerable.Repeat(Refused, 100), BadGateway, BreaksAfterValue, Adds];
-        List<int> values = [];
-
-        await foreach (int count in Connect(faults).GetProgram("cart", "followed").FollowAsync<int>("items['tea']"))
-        {
-            values.Add(count);
-            if (count == 2)
-                await cart.DeleteAsync();
-        }
-
-        Assert.Equal([1, 2], values);
-        Assert.Equal(["a", "b", "a"], _requests.Take(3).Select(url => url.Host));
-
-        async Task<HttpResponseMessage> Adds(Func<Task<HttpResponseMessage>> deliver)
-        {
-            await cart.CallAsync<int>("add", ["tea"]);
-            return await deliver();
-        }
-
-        // The connection breaks in the middle of the second event.
-        static async Task<HttpResponseMessage> BreaksAfterValue(Func<Task<HttpResponseMessage>> deliver)
-        {
-            using HttpResponseMessage response = await deliver();
-            using var reader = new StreamReader(await response.Content.ReadAsStreamAsync());
-            string text = "";
-            while (!text.Contains("data: ", StringComparison.Ordinal))
-                text += $"{await reader.ReadLineAsync()}\n";
-            return new() { Content = new StringContent($"{text}\nevent: value\ndata: 9", null, "text/event-stream") };
-        }
-    }
-
-    [Fact]
     public async Task Without_a_node_it_says_that_nothing_has_run()
     {
         IProgramHandle cart = Connect(Enumerable.Repeat(Refused, 1000)).GetProgram("cart");

@@ -89,24 +89,18 @@ public sealed class StandbySpec : MultiNodeSpec
     }
 
     [Fact]
-    public async Task A_standby_follows_a_query_and_carries_values_of_any_size()
+    public async Task A_standby_answers_a_query_and_carries_values_of_any_size()
     {
         await StartReplicaAsync();
         TestNode second = await StartReplicaAsync();
         ProgramHandle counter = await second.DeployAsync("counter", Sources.Counter);
         string large = new('x', 900_000);
-        using var patience = new CancellationTokenSource(Patience);
 
         string[] echoes = await Task.WhenAll(Enumerable.Range(0, 12).Select(_ => counter.Call<string>("echo", large)));
-        await using IAsyncEnumerator<int> totals = counter
-            .FollowAsync<int>("total", cancellationToken: patience.Token)
-            .GetAsyncEnumerator(patience.Token);
-        await totals.MoveNextAsync();
         await counter.Call("add", 7);
-        await totals.MoveNextAsync();
 
         Assert.All(echoes, echo => Assert.Equal(large, echo));
-        Assert.Equal(7, totals.Current);
+        Assert.Equal(7, await counter.QueryAsync<int>("total"));
     }
 
     [Fact]

@@ -221,31 +221,6 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
     }
 
     [Fact]
-    public async Task A_query_is_followed_through_errors_until_its_program_is_deleted()
-    {
-        await DeployCounterAsync("--name", "followed");
-        (await node.RunAsync("query", "followed/1", "total", "--follow")).Failed();
-        await node.RunAsync("call", "followed/1", "add", "2");
-        using System.Diagnostics.Process tool = node.Start([
-            "query",
-            "followed/1",
-            "6 // total",
-            "--follow",
-            "--output=json",
-        ]);
-        Assert.Equal("3", await tool.StandardOutput.ReadLineAsync().WaitAsync(Daemon.Patience));
-
-        await node.RunAsync("call", "followed/1", "add", "-2");
-        Assert.Contains("ZeroDivisionError", await tool.StandardError.ReadLineAsync().WaitAsync(Daemon.Patience));
-        await node.RunAsync("call", "followed/1", "add", "1");
-        Assert.Equal("6", await tool.StandardOutput.ReadLineAsync().WaitAsync(Daemon.Patience));
-
-        (await node.RunAsync("delete", "followed/1")).Succeeded();
-        await tool.WaitForExitAsync().WaitAsync(Daemon.Patience);
-        Assert.Equal((0, ""), (tool.ExitCode, await tool.StandardOutput.ReadToEndAsync()));
-    }
-
-    [Fact]
     public async Task Characters_that_disguise_text_are_escaped_in_results()
     {
         await DeployCounterAsync("--name", "disguise");

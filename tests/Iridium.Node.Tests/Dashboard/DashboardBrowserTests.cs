@@ -34,13 +34,13 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
     }
 
     [Fact]
-    public async Task The_page_of_a_program_shows_a_change_without_polling()
+    public async Task The_page_of_a_program_shows_each_change()
     {
         ProgramHandle program = host.Acme.GetProgram("notes", "followed");
         await program.CallAsync<object>("write", ["first"]);
         await using DashboardTab tab = await DashboardTab.OpenAsync();
         await tab.Page.GoToAsync($"{host.Address}login?role=admin");
-        await OpenWithoutPollingAsync(tab, host, "notes/followed");
+        await tab.Page.GoToAsync($"{host.Address}ops/ui/program?name=notes/followed");
 
         foreach (string text in (string[])["second", "third"])
         {
@@ -61,7 +61,7 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
             await using DashboardTab tab = await DashboardTab.OpenAsync();
             // The forms for calls would wait behind the held replay, for the tenant's worker.
             await tab.Page.GoToAsync($"{slow.Address}login?role=read");
-            await OpenWithoutPollingAsync(tab, slow, "notes/of-acme");
+            await tab.Page.GoToAsync($"{slow.Address}ops/ui/program?name=notes/of-acme");
             ProgramHandle program = slow.Acme.GetProgram("notes", "of-acme");
             await program.CallAsync<object>("write", ["second"]);
             await tab.ShowsAsync("[data-path=text]", "second");
@@ -154,21 +154,5 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
         await tab.FollowAsync("nav a", "Activity");
         await tab.ShowsAsync(".empty", "Nothing has happened yet");
         tab.AssertNoProblems();
-    }
-
-    /// <summary>
-    /// Opens a program's page, on which the timers that refresh other pages never fire. They are known by their delays,
-    /// which depend on how long a page took to load, so the page's clock runs too slowly to notice that.
-    /// </summary>
-    private static async Task OpenWithoutPollingAsync(DashboardTab tab, DashboardHost application, string program)
-    {
-        await tab.Page.EvaluateExpressionOnNewDocumentAsync(
-            """
-            const set = setTimeout, now = performance.now.bind(performance);
-            setTimeout = (action, delay, ...values) => set(action, delay >= 2000 ? 1e9 : delay, ...values);
-            performance.now = () => now() / 1000;
-            """
-        );
-        await tab.Page.GoToAsync($"{application.Address}ops/ui/program?name={program}");
     }
 }

@@ -71,7 +71,7 @@ public sealed class WebTutorialTests : IDisposable
             {
                 (string command, string expected) = (step.Groups[1].Value, step.Groups[2].Value.TrimEnd());
                 // The order runs after the reply to its delivery, so a command that only reads may have to be repeated.
-                bool mayRepeat = Regex.IsMatch(command, "^(iridium query|grep) ");
+                bool mayRepeat = Regex.IsMatch(command, "^iridium query |/api/query/");
                 var clock = Stopwatch.StartNew();
                 do shown = await RunAsync(command);
                 while (shown != expected && mayRepeat && clock.Elapsed < Daemon.Patience);

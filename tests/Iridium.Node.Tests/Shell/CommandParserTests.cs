@@ -34,7 +34,7 @@ public sealed class CommandParserTests
     [InlineData("!query order/7 -n - -1 in '--follow'", "tool query|--|order/7|-n - -1 in '--follow'")]
     [InlineData("!query order/7 status --follow", "tool query|order/7|status|--follow")]
     [InlineData("!query --output json order/7 'a + b'", "tool query|--output|json|order/7|a + b")]
-    [InlineData("!query -f order/7 status", "tool query|-f|order/7|status")]
+    [InlineData("!query --output json order/7 status", "tool query|--output|json|order/7|status")]
     [InlineData("!iridium ps cart", "tool ps|cart")]
     [InlineData("!rolback cart", "unknown !rolback near !rollback")]
     [InlineData("!load_fiel x", "unknown !load_fiel near !load_file")]

@@ -12,18 +12,9 @@ internal static class ProcessTree
     /// <summary>Returns the CPU time of a process and its children, including those that have ended.</summary>
     public static double CpuMilliseconds(Process root) => MembersOf(root).Sum(CpuMilliseconds);
 
-    public static double CpuMilliseconds(int process) => CpuMillisecondsIn($"/proc/{process}");
-
-    /// <summary>Returns the CPU time of .NET's optimizing compiler, since its thread last started.</summary>
-    public static double CompilerMilliseconds(int process) =>
-        Directory
-            .GetDirectories($"/proc/{process}/task")
-            .Where(thread => Read($"{thread}/comm").StartsWith(".NET Tiered", StringComparison.Ordinal))
-            .Sum(CpuMillisecondsIn);
-
-    private static double CpuMillisecondsIn(string folder)
+    public static double CpuMilliseconds(int process)
     {
-        if (Read($"{folder}/stat") is not { Length: > 0 } status)
+        if (Read($"/proc/{process}/stat") is not { Length: > 0 } status)
             return 0;
         // These are utime, stime, cutime and cstime; see proc_pid_stat(5). The name before them can contain spaces.
         string[] times = status[(status.LastIndexOf(')') + 2)..].Split(' ')[11..15];

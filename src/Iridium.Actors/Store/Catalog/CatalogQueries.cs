@@ -303,21 +303,6 @@ internal sealed class CatalogQueries(SqlDatabase database)
             $"SELECT instance FROM iridium_program WHERE instance IN {instances} AND {CatalogTable.IsVisible}"
         );
 
-    /// <summary>Returns the number of the latest journal entry of each instance that has not been deleted.</summary>
-    public async Task<Dictionary<long, long>> FindJournalEndsAsync(long[] instances)
-    {
-        // A snapshot has the number of an entry, and is only needed if all entries have been pruned.
-        SqlText query = $"""
-            SELECT p.instance, COALESCE(
-                (SELECT MAX(j.sequence) FROM iridium_journal j WHERE j.tenant = p.tenant AND j.instance = p.instance),
-                (SELECT MAX(s.sequence) FROM iridium_snapshot s WHERE s.tenant = p.tenant
-                    AND s.instance = p.instance), 0) AS sequence
-            FROM iridium_program p WHERE p.instance IN {instances} AND {CatalogTable.IsVisible}
-            """;
-        var ends = database.QueryAsync(query, row => (row.Long("instance"), row.Long("sequence")));
-        return (await ends.ConfigureAwait(false)).ToDictionary();
-    }
-
     /// <summary>Returns those of a tenant's programs that may have a message to another program outstanding.</summary>
     /// <param name="senders">The ids under which the programs send.</param>
     public Task<IReadOnlyList<long>> FindSendingAsync(string tenant, long[] senders)

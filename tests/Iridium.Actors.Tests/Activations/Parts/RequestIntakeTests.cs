@@ -13,7 +13,6 @@ public sealed class RequestIntakeTests
         _intake = new(
             _test.Activation,
             _test.Row,
-            _test.Steps,
             _test.Requests,
             _test.Callers,
             _test.Ownership,

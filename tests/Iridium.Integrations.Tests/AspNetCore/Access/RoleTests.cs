@@ -47,7 +47,7 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
             bool isAllowed = allowed?.Split(' ').Contains(route.Name)
                 ?? route
                     is { Method: "GET", Name: not ("getResult" or "getCell" or "listTokens") }
-                        or { Name: "query" or "querySingleton" or "createLink" };
+                        or { Name: "query" or "querySingleton" };
             if (isAllowed)
             {
                 Reply reply = await app.ProbeAsync(LineOf(route), null, token);

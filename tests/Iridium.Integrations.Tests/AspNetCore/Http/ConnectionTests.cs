@@ -56,16 +56,16 @@ public sealed class ConnectionTests
     }
 
     [Fact]
-    public void Idle_connections_are_few_although_there_is_room_for_many_followers()
+    public void Idle_connections_are_few_although_there_is_room_for_many_streams()
     {
         var table = new ConnectionTable(openFiles: 1_000_000, _time);
         Connection quiet = Serve("quiet", isFinished: true);
-        Connection[] followers = [.. Enumerable.Range(0, 5000).Select(_ => Serve("noisy", isFinished: false))];
+        Connection[] streams = [.. Enumerable.Range(0, 5000).Select(_ => Serve("noisy", isFinished: false))];
 
         Connection[] idle = [.. Enumerable.Range(0, 5000).Select(_ => Serve("noisy", isFinished: true))];
 
         Assert.Equal(idle[^2499..], idle.Where(one => !one.IsClosed));
-        Assert.DoesNotContain([quiet, .. followers], one => one.IsClosed);
+        Assert.DoesNotContain([quiet, .. streams], one => one.IsClosed);
 
         Connection Serve(string tenant, bool isFinished)
         {

@@ -297,71 +297,22 @@ public sealed class LinkTests(LinkApplication app) : IClassFixture<LinkApplicati
 
         string link = PathOf($"{await order.CreateLinkAsync("approve", [7], options)}");
         string wrong = PathOf($"{await order.CreateLinkAsync("approve", ["private"])}");
-        string query = PathOf($"{await order.CreateQueryLinkAsync("seen")}");
 
         (await PostAsync(link, """{"by": "eve"}""")).Is(400);
         (await PostAsync(link, """{"note": "a"}""")).Is(202);
         (await PostAsync(link)).Is(409);
         Assert.DoesNotContain("private", (await PostAsync(wrong)).Is(400).Text);
-        (await PostAsync(query)).Is(405);
         Assert.Equal("""[[7,"ada","a"]]""", await StateAsync());
     }
 
     [Theory]
-    [InlineData(false), InlineData(true)]
-    public async Task A_link_to_an_expression_streams_it_for_as_long_as_it_is_valid(bool isRevoked)
-    {
-        string approval = await MakeAsync("""["approve", 7]""");
-        string link = PathOf($"{await Order.CreateQueryLinkAsync("seen[-1][0]")}");
-
-        (await app.SendAsync($"HEAD {link}")).Is(200);
-        using OpenStream stream = await OpenStream.OpenAsync(app, link, "Origin: https://other.example");
-        Assert.Equal(["*"], stream.Response.Headers.GetValues("Access-Control-Allow-Origin"));
-        string error = (await stream.NextAsync())!;
-        Assert.Contains("IndexError", error);
-        Assert.DoesNotContain("seen", error);
-        (await PostAsync(approval)).Is(202);
-        Assert.Equal("value 7", await stream.NextAsync());
-
-        if (isRevoked)
-            await new IridiumTenants(Client.Context).RevokeLinksAsync(_tenant);
-        else
-            await Order.DeleteAsync();
-        await Order.CallAsync<object?>("approve", [8]);
-
-        Assert.Matches(isRevoked ? "^problem .*link-expired" : "^end", await stream.NextAsync());
-        (await app.SendAsync($"GET {link}")).Is(410);
-    }
-
-    [Fact]
-    public async Task An_error_in_a_stream_shows_nothing_of_the_state_or_the_tenant()
-    {
-        await DeployAsync();
-        await Order.CallAsync<object?>("approve", [7]);
-        string link = PathOf($"{await Order.CreateQueryLinkAsync("int(seen[0][1])")}");
-        string other = PathOf($"{await Order.CreateQueryLinkAsync("1")}");
-
-        using OpenStream failing = await OpenStream.OpenAsync(app, link);
-        string raised = (await failing.NextAsync())!;
-        await new IridiumTenants(Client.Context).SuspendAsync(_tenant);
-        using OpenStream stopped = await OpenStream.OpenAsync(app, other);
-        string suspended = (await stopped.NextAsync())!;
-
-        Assert.Matches("^error .*ValueError", raised);
-        Assert.StartsWith("error ", suspended);
-        Assert.DoesNotMatch($"secret|{_tenant}", raised + suspended);
-    }
-
-    [Theory]
-    [InlineData(IridiumRoles.Read, """ "expression": "seen", "expiresIn": "1h" """, 200)]
-    [InlineData(IridiumRoles.Read, """ "expression": "seen", "expiresIn": 60 """, 200)]
+    [InlineData(IridiumRoles.Call, """ "function": "approve", "expiresIn": "1h" """, 200)]
+    [InlineData(IridiumRoles.Call, """ "function": "approve", "expiresIn": 60 """, 200)]
     [InlineData(IridiumRoles.Read, """ "function": "approve" """, 403)]
-    [InlineData(IridiumRoles.Call, """ "expression": "seen" """, 403)]
+    [InlineData(IridiumRoles.Admin, """ "expression": "seen" """, 400)]
     [InlineData(IridiumRoles.Admin, """ "expression": "seen", "function": "approve" """, 400)]
-    [InlineData(IridiumRoles.Admin, """ "expression": "seen", "once": true """, 400)]
-    [InlineData(IridiumRoles.Admin, """ "expression": "" """, 400)]
-    [InlineData(IridiumRoles.Read, """ "expression": "seen[" """, 400)]
-    [InlineData(IridiumRoles.Read, """ "expression": "seen = 1" """, 400)]
+    [InlineData(IridiumRoles.Admin, """ "function": "" """, 400)]
+    [InlineData(IridiumRoles.Admin, """ "function": null """, 400)]
     [InlineData(IridiumRoles.Call, """ "function": "approve" """, 200)]
     [InlineData(IridiumRoles.Call, """ "function": "aprove" """, 400)]
     [InlineData(IridiumRoles.Call, """ "function": "x\"] if 0 else seen[\"" """, 400)]

@@ -56,15 +56,6 @@ public sealed class WebTier
         await node.StopAsync();
     }
 
-    internal static async Task FollowAsync(IIridiumClient client, CancellationToken cancellationToken)
-    {
-        // begin-snippet: live-follow
-        IProgramHandle order = client.GetProgram("order", "7");
-        await foreach (string status in order.FollowAsync<string>("status", cancellationToken))
-            Console.WriteLine(status);
-        // end-snippet
-    }
-
     private static WebApplicationBuilder CreateBuilder()
     {
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();

@@ -57,7 +57,6 @@ internal abstract partial class Workload(Simulation world, Clients clients)
             new EventWorkload(world, clients),
             new ModelWorkload(world, clients),
             new RateLimitWorkload(world, clients),
-            new LiveWorkload(world, clients),
             new LinkWorkload(world, clients),
             new ScheduleWorkload(world, clients),
             new VersionWorkload(world, clients),
