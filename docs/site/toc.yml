@@ -18,8 +18,6 @@ items:
     href: ../get-started/comparison.md
   - name: "Sample: Helpdesk"
     href: ../../src/samples/Helpdesk/README.md
-  - name: "Sample: SupportAgent"
-    href: ../../src/samples/SupportAgent/README.md
 - name: Embed Iridium
   href: ../embed/README.md
   items:
@@ -49,8 +47,6 @@ items:
     href: ../embed/testing.md
   - name: Release your application
     href: ../embed/releasing-your-application.md
-  - name: Give an agent code mode
-    href: ../embed/agents.md
   - name: Serve MCP clients
     href: ../embed/mcp.md
   - name: Use the sandbox alone

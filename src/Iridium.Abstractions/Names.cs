@@ -13,9 +13,6 @@ internal static class Names
     /// <summary>The program that holds a tenant's <c>kv</c> values.</summary>
     public const string KvProgram = InternalPrefix + "kv";
 
-    /// <summary>The program of a notebook has this name, followed by the notebook's.</summary>
-    public const string NotebookPrefix = InternalPrefix + "notebook/";
-
     private const string InternalPrefix = "iridium.";
 
     /// <summary>Bounds a name that is part of the id of each of the tenant's programs.</summary>
@@ -65,8 +62,6 @@ internal static class Names
             ? $"'{program}' is reserved: names that start with '{InternalPrefix}' belong to the node's own programs, "
                 + "which only its modules can use."
             : null;
-
-    public static bool IsNotebook(string program) => program.StartsWith(NotebookPrefix, StringComparison.Ordinal);
 
     public static void ValidateDeployment(string name, string parameter)
     {

@@ -10,7 +10,7 @@ internal sealed record HostContractReport(
     IReadOnlyList<BreakingChange> AlreadyBroken
 );
 
-/// <summary>A change after which a node cannot serve some versions, or the approved calls of a tool.</summary>
+/// <summary>A change after which a node cannot serve some versions.</summary>
 /// <param name="Function">As those versions know it, such as <c>crm.find</c> or <c>event order.paid</c>.</param>
 /// <param name="Message">A sentence that says what has changed, and how much that breaks.</param>
 /// <param name="Deployments">Those that have such versions, as <c>tenant/name</c>.</param>
@@ -21,5 +21,5 @@ internal sealed record BreakingChange(
     string Message,
     IReadOnlyList<string> Deployments,
     long Instances,
-    bool IsOldCode = false
+    bool IsOldCode
 );

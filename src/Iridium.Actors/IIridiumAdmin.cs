@@ -18,9 +18,6 @@ public interface IIridiumAdmin : IIridiumClient
     /// <summary>The tenant's host calls that wait for an approval or a callback.</summary>
     IIridiumPendingCalls PendingCalls { get; }
 
-    /// <summary>The tenant's notebooks, which run the code of language models.</summary>
-    IIridiumNotebooks Notebooks { get; }
-
     /// <summary>The tenant's failures, in groups.</summary>
     IIridiumFailures Failures { get; }
 

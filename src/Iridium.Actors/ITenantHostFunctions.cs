@@ -3,8 +3,9 @@ using Iridium.Palladium;
 namespace Iridium.Actors;
 
 /// <summary>
-/// Supplies host functions that only one tenant has, and that are known only at run time, such as the tools of that
-/// customer's MCP servers. Register it on every node with <c>AddTenantHostFunctions</c>.
+/// Supplies host functions that only one tenant has, and that are known only at run time, such as those of the
+/// integrations that this customer has installed. Register it on every node with
+/// <c>AddTenantHostFunctions</c>.
 /// </summary>
 public interface ITenantHostFunctions
 {

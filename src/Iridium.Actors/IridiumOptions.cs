@@ -33,9 +33,6 @@ public sealed class IridiumOptions
     /// <summary>How tenants' secrets are encrypted.</summary>
     public SecretOptions Secrets { get; set; } = new();
 
-    /// <summary>The notebooks that run the code of language models.</summary>
-    public NotebookOptions Notebooks { get; set; } = new();
-
     /// <summary>Returns the settings that a worker may know.</summary>
     internal RuntimeOptions ForRuntime() =>
         new()

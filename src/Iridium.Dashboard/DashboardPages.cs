@@ -38,9 +38,6 @@ public enum DashboardPages
     /// <summary>Jobs, and starting batches.</summary>
     Jobs = 256,
 
-    /// <summary>The notebooks of agents.</summary>
-    Notebooks = 512,
-
     /// <summary>The tenant's usage, limits, grants and secrets.</summary>
     Usage = 1024,
 

@@ -119,9 +119,8 @@ public sealed record HostCallContext
     private PendingCallDraft DraftOf(PendingCallOptions? options)
     {
         options ??= new PendingCallOptions();
-        string function = options.Function ?? Function;
         return PendingCallDraft.Of(
-            function,
+            Function,
             options.Arguments ?? ReadArguments!(),
             options.Description,
             options.Timeout

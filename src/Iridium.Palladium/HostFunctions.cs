@@ -25,10 +25,7 @@ public sealed class HostFunctions
     /// <summary>The module of functions whose names have no dot.</summary>
     internal const string MainModule = "host";
 
-    /// <summary>The module by which a node's notebooks reach their tools. It has no stub, and is not listed.</summary>
-    internal const string ToolsModule = "_tools";
-
-    /// <summary>The module by which <c>iridium.http</c> reaches the node. It is hidden in the same way.</summary>
+    /// <summary>The module by which <c>iridium.http</c> reaches the node. It has no stub, and is not listed.</summary>
     internal const string HttpModule = "_http";
 
     private readonly SortedDictionary<string, HostFunction> _functions = new(StringComparer.Ordinal);
@@ -182,7 +179,7 @@ public sealed class HostFunctions
     /// <param name="function">Its qualified name, such as <c>billing.get_invoice</c>.</param>
     internal bool IsReadOnly(string function) => _functions.GetValueOrDefault(function)?.Options?.IsReadOnly == true;
 
-    internal HostFunctions Add(HostFunction function)
+    private HostFunctions Add(HostFunction function)
     {
         if (function.Options is { IsAtMostOnce: true, Retry: not null })
             throw new ArgumentException(
@@ -432,7 +429,7 @@ public sealed class HostFunctions
     }
 
     /// <summary>Whether a module is one that only the library calls.</summary>
-    internal static bool IsHidden(string module) => module is ToolsModule or HttpModule;
+    internal static bool IsHidden(string module) => module == HttpModule;
 
     internal static bool IsName(string text) =>
         Words.Keyword(text) is null

@@ -30,11 +30,6 @@ public sealed record PendingCallOptions
     } = TimeSpan.FromDays(7);
 
     /// <summary>
-    /// The name to show, for a host function that passes its calls on to others. The default is its own qualified name.
-    /// </summary>
-    public string? Function { get; init; }
-
-    /// <summary>
     /// The arguments to show, which can have 128 KiB. The default is an object of the arguments that the program has
     /// passed, by the names of their parameters.
     /// </summary>

@@ -78,7 +78,7 @@ internal sealed class StandardLibrary : ILibrary
     public bool IsInternalModule(string name) =>
         name
             is ['_', not '_', ..]
-                and not ("_ast" or "_collections" or "_heapq" or "_notebook" or "_operator" or "_string" or "_thread");
+                and not ("_ast" or "_collections" or "_heapq" or "_operator" or "_string" or "_thread");
 
     /// <remarks>
     /// Of a program's time zone, only a part of bounded size is copied; see <see cref="ZoneData"/>.

@@ -1,5 +1,4 @@
 using Iridium.Actors;
-using Iridium.Actors.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -8,9 +7,10 @@ namespace Iridium.Testing;
 /// <summary>A node in memory, for tests that need no web server.</summary>
 public sealed class IridiumTestHost : IAsyncDisposable
 {
-    private readonly EmbeddedHost _host;
+    private readonly IHost _host;
+    private bool _isDisposed;
 
-    private IridiumTestHost(EmbeddedHost host) => _host = host;
+    private IridiumTestHost(IHost host) => _host = host;
 
     /// <summary>The application's services, including the fakes that the test has registered.</summary>
     public IServiceProvider Services => _host.Services;
@@ -34,11 +34,34 @@ public sealed class IridiumTestHost : IAsyncDisposable
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         configure?.Invoke(builder.Services);
         builder.Services.AddIridiumTesting(startTime);
-        return new(
-            await EmbeddedHost.StartAsync(builder.Services, builder.Build, cancellationToken).ConfigureAwait(false)
-        );
+        builder.Services.AddSingleton<IHostLifetime, UnattendedLifetime>();
+        IHost host = builder.Build();
+        try
+        {
+            await host.StartAsync(cancellationToken).ConfigureAwait(false);
+            return new(host);
+        }
+        catch
+        {
+            host.Dispose();
+            throw;
+        }
     }
 
     /// <summary>Stops the node, and discards its programs.</summary>
-    public ValueTask DisposeAsync() => _host.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        if (Interlocked.Exchange(ref _isDisposed, true))
+            return;
+        await _host.StopAsync().ConfigureAwait(false);
+        await ((IAsyncDisposable)_host).DisposeAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>The default lifetime would take Ctrl+C and SIGTERM from the test runner.</summary>
+    private sealed class UnattendedLifetime : IHostLifetime
+    {
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
 }

@@ -67,12 +67,11 @@ public sealed class DependencyTests
         ],
         ["Iridium.Abstractions"] = [],
         ["Iridium.Client"] = ["Http"],
-        ["Iridium.AI"] = [],
         ["Iridium.Testing"] = [],
         ["Iridium.EntityFrameworkCore"] = [],
         ["Iridium.AspNetCore"] = ["Routes", "OpenApi", "Http", "Access", "Responses"],
         ["Iridium.Dashboard"] = ["Pages", "Web"],
-        ["Iridium.Mcp"] = ["Server", "Client"],
+        ["Iridium.Mcp"] = ["Server"],
         ["Iridium.Node"] =
         [
             "Commands",
@@ -99,7 +98,6 @@ public sealed class DependencyTests
         ["Iridium.Client"] = ["Iridium.Abstractions"],
         ["Iridium.EntityFrameworkCore"] = ["Iridium.Client"],
         ["Iridium.Palladium"] = ["Iridium.Vm", "Iridium.Abstractions", "Iridium.Analyzers"],
-        ["Iridium.AI"] = ["Iridium.Actors", "Iridium.Palladium", "Iridium.Vm"],
         ["Iridium.Testing"] = ["Iridium.Actors", "Iridium.Palladium", "Iridium.Vm"],
         ["Iridium.Runtime"] = ["Iridium.Palladium", "Iridium.Vm"],
         ["Iridium.Actors"] = ["Iridium.Client", "Iridium.Runtime", "Iridium.Palladium", "Iridium.Vm"],
@@ -202,7 +200,6 @@ public sealed class DependencyTests
 
     [Theory]
     [InlineData("Iridium.Actors")]
-    [InlineData("Iridium.AI")]
     [InlineData("Iridium.AspNetCore")]
     [InlineData("Iridium.Dashboard")]
     [InlineData("Iridium.Mcp")]

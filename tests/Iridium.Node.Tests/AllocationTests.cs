@@ -108,7 +108,7 @@ public sealed class AllocationTests(ITestOutputHelper output) : IAsyncLifetime, 
         _application = builder.Build();
         _application.MapIridiumApi("/api");
         _application.MapIridiumDashboard("/ui");
-        _application.MapIridiumMcp(options: new IridiumMcpOptions { Deployments = ["*"] });
+        _application.MapIridiumMcp();
         await _application.StartAsync();
         _http.BaseAddress = new Uri(_application.Urls.Single());
         _api = JsonNode.Parse(await _http.GetStringAsync("/api/openapi/v1.json"))!;
@@ -261,36 +261,19 @@ public sealed class AllocationTests(ITestOutputHelper output) : IAsyncLifetime, 
     }
 
     [Fact]
-    public async Task Each_mcp_method_and_tool_takes_memory_linear_in_its_request()
+    public async Task Each_mcp_method_takes_memory_linear_in_its_request()
     {
         string[] values = [.. Values()];
         IEnumerable<string> methods = typeof(RequestMethods)
             .GetFields()
             .Concat(typeof(NotificationMethods).GetFields())
-            .Select(field => (string)field.GetValue(null)!)
-            .Concat(["tasks/get", "tasks/update", "tasks/cancel"]);
+            .Select(field => (string)field.GetValue(null)!);
         foreach (string method in methods.Distinct())
         {
             foreach (string value in values)
                 await McpAsync(method, $$"""{"name": "x", "_meta": {"x": {{value}} }, "x": {{value}} }""");
         }
         Assert.Equal(200, await McpAsync("tools/list", "{}"));
-        string list = Encoding.UTF8.GetString(_buffer, 0, _length);
-        JsonArray tools = JsonNode.Parse(list[list.IndexOf('{')..])!["result"]!["tools"]!.AsArray();
-        Assert.Contains(tools, tool => (string?)tool!["name"] == "plain_keep");
-        // A call that waits for an approval would hold its request.
-        foreach (JsonNode tool in tools.Where(tool => (string?)tool!["name"] != "plain_ask")!)
-        {
-            foreach ((string parameter, _) in tool["inputSchema"]!["properties"]!.AsObject())
-            {
-                foreach (string value in values)
-                    await McpAsync(
-                        "tools/call",
-                        $$"""{"name": "{{tool["name"]}}", "arguments": {"{{parameter}}": {{value}} } }""",
-                        note: $"{tool["name"]} {parameter}"
-                    );
-            }
-        }
         Check();
     }
 
@@ -367,7 +350,7 @@ public sealed class AllocationTests(ITestOutputHelper output) : IAsyncLifetime, 
         orderby path is "/ui/terminate" or "/ui/delete"
         select path;
 
-    /// <summary>Stores a source, a variable, output, a failure in a recursion, an approval and a cell.</summary>
+    /// <summary>Stores a source, a variable, output, a failure in a recursion and an approval.</summary>
     private async Task<Stored> StoreAsync(string name, string[] versions, string value, string text)
     {
         foreach (string source in versions)
@@ -380,13 +363,12 @@ public sealed class AllocationTests(ITestOutputHelper output) : IAsyncLifetime, 
         await Assert.ThrowsAsync<UncaughtException>(() =>
             Client.GetResultAsync<JsonElement>(failed).WaitAsync(Patience)
         );
-        await Client.Notebooks.Get(name).RunAsync($"x = 1\n{Repeat("\n", Math.Min(text.Length, 50_000))}x");
         FailureGroup failure = (await Client.Failures.ListAsync(new FailureQuery { Deployment = name }))[0];
         long bytes = versions.Sum(source => source.Length) + value.Length + text.Length;
         return new Stored(name, $"{kept}", approval.Id, failure.Id, bytes);
     }
 
-    /// <summary>Asks each route, page and list of tools for what has been stored.</summary>
+    /// <summary>Asks each route and page for what has been stored.</summary>
     private async Task ReadAllAsync(Stored stored)
     {
         foreach ((_, string path, _) in Routes.Where(route => route.Method == "GET"))
@@ -413,14 +395,13 @@ public sealed class AllocationTests(ITestOutputHelper output) : IAsyncLifetime, 
         }
         Assert.Equal(200, await SendAsync("GET", $"/ui/deployment?name={stored.Name}", stored: stored.Bytes));
         Assert.Equal(200, await SendAsync("GET", $"/ui/debug?name={stored.Name}/k&do=failure", stored: stored.Bytes));
-        Assert.Equal(200, await McpAsync("tools/list", "{}", stored.Bytes));
     }
 
-    private Task<int> McpAsync(string method, string parameters, long stored = 0, string note = "")
+    private Task<int> McpAsync(string method, string parameters)
     {
         string id = method.StartsWith("notifications/", StringComparison.Ordinal) ? "" : $"\"id\": {_measured.Count},";
         string body = $$"""{"jsonrpc": "2.0", {{id}} "method": "{{method}}", "params": {{parameters}} }""";
-        return SendAsync("POST", "/mcp", Json(body), stored, $"{method} {note}");
+        return SendAsync("POST", "/mcp", Json(body), note: method);
     }
 
     /// <param name="stored">The bytes that the tenant has stored earlier, and that the response may show.</param>

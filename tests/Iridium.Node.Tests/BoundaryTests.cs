@@ -44,7 +44,6 @@ public sealed class BoundaryTests
 
     [Theory]
     [InlineData("Iridium.Actors")]
-    [InlineData("Iridium.AI")]
     [InlineData("Iridium.AspNetCore")]
     [InlineData("Iridium.Dashboard")]
     [InlineData("Iridium.Mcp")]

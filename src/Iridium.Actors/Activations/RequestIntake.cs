@@ -87,7 +87,7 @@ internal sealed class RequestIntake(
                 : new Busy("it is being paused");
         }
         // No commit fences these, and another node may have taken the program and changed it.
-        if (request.Body is Query or Inspect or ReadVariables or ReadCells && activation.IsNamed && !host.HasLease)
+        if (request.Body is Query or Inspect or ReadVariables && activation.IsNamed && !host.HasLease)
         {
             Coverage.Reach(RareBranch.QueryWithoutLease);
             return new Busy($"its node {node.Alias} has no lease");

@@ -272,11 +272,7 @@ internal sealed class ArchiveRules
         ProgramOrigin origin = OriginOf(program.Template);
         bool isInScope = _header!.Program.Length == 0 || (_header.Program == program.Name && Programs == 0);
         Require(isInScope, $"'{id}' is not the one program that the header names");
-        bool isNotebook = Names.IsNotebook(id.Name) && origin.Deployment.Length == 0;
-        Require(
-            id.Key.Length == 0 || isNotebook || id.Deployment == origin.Deployment,
-            $"'{id}' has the code of another deployment"
-        );
+        Require(id.Key.Length == 0 || id.Deployment == origin.Deployment, $"'{id}' has the code of another deployment");
         Require(
             id.Key.Length == 0 || !_startedModules.Contains(program.Template),
             $"'{id}' is an instance with the code of a started module"

@@ -7,7 +7,7 @@ namespace Iridium.Actors.Diagnostics;
 /// arguments of calls. It is thread-safe.
 /// </summary>
 /// <remarks>
-/// The operations record their own changes, so C#, HTTP, the dashboard, MCP and the shell leave the same entries. Every
+/// The operations record their own changes, so C#, HTTP, the dashboard and the shell leave the same entries. Every
 /// change that has an effect is listed. All other entries are summarized, because a flood of them must not push the
 /// changes out of a log of limited size.
 /// </remarks>

@@ -75,14 +75,8 @@ public static partial class IridiumHostingExtensions
             provider.GetRequiredService<NodeAccessor>(),
             OptionsOf(provider),
             CreateHostFunctions(provider),
-            provider.GetRequiredService<ToolModule>(),
             provider.GetRequiredService<AuditLog>(),
             new RecipeCatalog([.. provider.GetServices<RegisteredRecipe>()])
-        ));
-        services.TryAddSingleton(provider => new ToolModule(
-            [.. provider.GetServices<INotebookToolProvider>()],
-            OptionsOf(provider).Notebooks,
-            LoggerOf(provider)
         ));
         services.TryAddSingleton(provider => new IridiumClient(
             ProgramId.DefaultTenant,
@@ -406,7 +400,7 @@ public static partial class IridiumHostingExtensions
         foreach ((string tenant, HostFunctions own) in supplied)
         foreach (ITenantHostFunctions supplier in services.GetServices<ITenantHostFunctions>())
             await supplier.AddAsync(tenant, own, cancellationToken).ConfigureAwait(false);
-        string json = HostContract.Of(application, supplied).ToJson();
+        string json = HostContract.Of(application.Host, supplied).ToJson();
         await File.WriteAllTextAsync(path, json, cancellationToken).ConfigureAwait(false);
     }
 
@@ -473,7 +467,6 @@ public static partial class IridiumHostingExtensions
             MaxConcurrentCalls = int.MaxValue,
             Failed = (call, failure) => logger.HostFunctionFailed(failure, call.Function, call.Program, call.Tenant),
         };
-        provider.GetRequiredService<ToolModule>().AddTo(host);
         if (options.Modules.Kv)
             KvModule.AddTo(host, provider.GetRequiredService<NodeAccessor>());
         provider.GetRequiredService<HttpModule>().AddTo(host);

@@ -132,7 +132,6 @@ internal sealed class NodeFactory(ClientContext clients, ILogger logger, IServic
             .AddSingleton<SchedulePublisher>()
             .AddSingleton<LinkIssuer>()
             .AddSingleton<HostFunctionCaller>()
-            .AddSingleton<CellRequests>()
             .AddSingleton<ProgramPlacer>()
             .AddSingleton<ScriptSpawner>()
             .AddSingleton<StoreReconciler>()

@@ -69,7 +69,6 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
         ScriptSpawner Scripts,
         StoreReconciler Reconciler,
         NodeResources Resources,
-        CellRequests CellRequests,
         NodeEnvironment Environment,
         Func<Activation, Props> VmProps
     );
@@ -231,9 +230,6 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
                 break;
             case Release release:
                 _machine.Passivate(Named(release.Name), Passivation.Ordinary, done);
-                break;
-            case CancelCellRequest cancel:
-                Respond(request, _parts.CellRequests.Cancel(tenant, cancel.Id) ?? (IResponse)new Done());
                 break;
             case IRateLimitRequest:
                 _parts.Routes.LocalRateLimits.Forward(request);

@@ -35,8 +35,7 @@ internal sealed record NodeServices(
     EventPublisher Publisher,
     SchedulePublisher Schedules,
     LinkIssuer Links,
-    UpgradeSource Upgrades,
-    CellRequests CellRequests
+    UpgradeSource Upgrades
 )
 {
     public RuntimeOptions RuntimeOptions => field ??= Options.ForRuntime();

@@ -79,7 +79,7 @@ internal sealed class CallAdmission(string name, ClientContext context)
         CancellationToken cancellationToken
     )
     {
-        bool isOutsideRequestByName = request.IsOrdered && !request.IsTrusted && request.Program.Node is null;
+        bool isOutsideRequestByName = request.IsOrdered && request.Program.Node is null;
         if (isOutsideRequestByName && Names.FindInternalUse(request.Program.Name) is { } reserved)
             throw new ProgramRejectedException(reserved);
         int permits = PermitsFor(bytes);

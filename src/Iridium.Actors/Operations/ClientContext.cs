@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using Iridium.Actors.Activations;
 using Iridium.Actors.Diagnostics;
-using Iridium.Actors.HostModules;
 using Iridium.Actors.Membership;
 using Iridium.Actors.Node;
 using Iridium.Actors.Protocol;
@@ -20,7 +19,6 @@ internal sealed class ClientContext(
     NodeAccessor accessor,
     IridiumOptions options,
     HostFunctions host,
-    ToolModule tools,
     AuditLog audit,
     RecipeCatalog recipes
 )
@@ -48,13 +46,9 @@ internal sealed class ClientContext(
     /// <summary>The programs' time. The node must have started.</summary>
     public DateTimeOffset Now => accessor.Current!.Clock.Now;
 
-    public ToolModule Tools => tools;
-
     public AuditLog Audit => audit;
 
     public RecipeCatalog Recipes => recipes;
-
-    public NotebookCode NotebookCode { get; } = new(options.Notebooks);
 
     public Archives.LargeRecordGate LargeRecords { get; } = new();
 

@@ -11,7 +11,7 @@ using Iridium.Palladium.Upgrades;
 namespace Iridium.Actors.Operations;
 
 /// <summary>Compares a contract with every version that is in use. It reads only their templates.</summary>
-internal sealed class ContractCheck(ClientContext context, NodeServices node, HostContract contract)
+internal sealed class ContractCheck(NodeServices node, HostContract contract)
 {
     /// <summary>Templates share a round trip to the store; this bounds how many one read loads.</summary>
     private const int TemplatesPerRead = 100;
@@ -26,7 +26,6 @@ internal sealed class ContractCheck(ClientContext context, NodeServices node, Ho
     private const int PauseFactor = 20;
 
     private readonly ConcurrentQueue<(Finding Finding, UsedVersion Version)> _findings = [];
-    private readonly HashSet<(string Tool, string Change, ProgramId Notebook)> _approvals = [];
 
     /// <param name="IsNew">
     /// Whether this node serves the call. If not, the release is not the cause, and a tenant that keeps a broken
@@ -43,7 +42,7 @@ internal sealed class ContractCheck(ClientContext context, NodeServices node, Ho
             TimeSpan began = node.Environment.Elapsed;
             try
             {
-                HostContractReport report = await new ContractCheck(context, node, HostContract.Of(context))
+                HostContractReport report = await new ContractCheck(node, HostContract.Of(context.Host))
                     .RunAsync(CancellationToken.None)
                     .ConfigureAwait(false);
                 BreakingChange[] changes = [.. report.AlreadyBroken, .. report.Changes];
@@ -81,22 +80,12 @@ internal sealed class ContractCheck(ClientContext context, NodeServices node, Ho
         await Parallel
             .ForEachAsync(used.Chunk(TemplatesPerRead), options, (page, _) => CheckAsync(store, page))
             .ConfigureAwait(false);
-        // The program of a notebook has no deployment.
-        foreach (string tenant in used.Where(one => one.Deployment.Length == 0).Select(one => one.Tenant).Distinct())
-            await CheckApprovalsAsync(tenant, cancellationToken).ConfigureAwait(false);
         ILookup<bool, BreakingChange> byIsNew = _findings
             .GroupBy(one => one.Finding, one => one.Version)
             .ToLookup(versions => versions.Key.IsNew, versions => Describe(versions.Key, versions));
-        IEnumerable<BreakingChange> changes = byIsNew[true]
-            .Concat(
-                from tool in _approvals.CountBy(one => (one.Tool, one.Change))
-                let extent = $"the approvals of {Count(tool.Value, "notebook")}"
-                let message = $"{tool.Key.Tool}: {tool.Key.Change} breaks {extent}"
-                select new BreakingChange(tool.Key.Tool, message, [], tool.Value)
-            );
         return new HostContractReport(
             used.DistinctBy(one => (one.Tenant, one.Deployment, one.Number)).Count(),
-            [.. changes.OrderBy(change => change.Message, StringComparer.Ordinal)],
+            [.. byIsNew[true].OrderBy(change => change.Message, StringComparer.Ordinal)],
             [.. byIsNew[false].OrderBy(change => change.Message, StringComparer.Ordinal)]
         );
     }
@@ -120,23 +109,6 @@ internal sealed class ContractCheck(ClientContext context, NodeServices node, Ho
         if (HostSignatures.IsEvent(function))
             message += ". Keep this event as it was, and publish an incompatible change as a new event type";
         return new BreakingChange(function, message, deployments, instances, isOldCode);
-    }
-
-    /// <summary>
-    /// Each new cell is written for the tools of its day, and one that gets an error is corrected. So what a notebook
-    /// has in use is the calls that wait for a person, whose decision would be lost.
-    /// </summary>
-    private async Task CheckApprovalsAsync(string tenant, CancellationToken cancellationToken)
-    {
-        var calls = new IridiumClient(tenant, context).PendingCalls.ListAsync(null, cancellationToken);
-        await foreach (PendingCall call in calls.Where(one => Names.IsNotebook(one.Program)).ConfigureAwait(false))
-        {
-            var change = await context
-                .Tools.FindChangeAsync(call, contract.Tools, cancellationToken)
-                .ConfigureAwait(false);
-            if (change is not null)
-                _approvals.Add((call.Function, change, new ProgramId(tenant, call.Program)));
-        }
     }
 
     private async ValueTask CheckAsync(ProgramStore store, UsedVersion[] page)

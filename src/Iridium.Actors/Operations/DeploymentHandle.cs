@@ -121,20 +121,6 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
                 .ConfigureAwait(false)
         ).Interface;
 
-    /// <summary>
-    /// Returns the JSON Schemas of a version's functions, in source order. The list ends early if it would be larger
-    /// than 1 MiB.
-    /// </summary>
-    /// <inheritdoc cref="GetInterfaceAsync"/>
-    public async Task<IReadOnlyList<FunctionSchemas>> GetSchemasAsync(
-        int? version = null,
-        CancellationToken cancellationToken = default
-    ) =>
-        (
-            await AskAsync<SchemasWritten>(version, image => new WriteSchemas(image), cancellationToken)
-                .ConfigureAwait(false)
-        ).Schemas;
-
     /// <summary>Returns an OpenAPI 3.1 document of a version's functions, in UTF-8.</summary>
     /// <param name="template">
     /// A document with <c>info</c>, <c>paths</c> and <c>components/schemas</c>. Each path must have a <c>post</c>

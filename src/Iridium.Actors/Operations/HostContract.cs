@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Iridium.Actors.HostModules;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Linkage;
@@ -30,13 +29,9 @@ internal sealed class HostContract
     /// <summary>What is supplied for some tenants. The file says nothing about that of the others.</summary>
     public Dictionary<string, Functions?>? Tenants { get; init; }
 
-    /// <summary>The tools that every notebook has. Those of other providers are taken to stay as they are.</summary>
-    public ToolContract[]? Tools { get; init; }
-
     /// <param name="tenants">All functions of some tenants, including those that every tenant has.</param>
-    public static HostContract Of(ClientContext application, params List<(string Name, HostFunctions Host)> tenants)
+    public static HostContract Of(HostFunctions host, params List<(string Name, HostFunctions Host)> tenants)
     {
-        HostFunctions host = application.Host;
         var supplied =
             from tenant in tenants
             let own = tenant.Host.Contracts.Where(function => host.Function(function.Name) is null)
@@ -51,7 +46,6 @@ internal sealed class HostContract
                     host.EventSignatures.Select(one => (one.Type, host.ContractOfEvent(one.Type)))
                 ),
             Tenants = tenants.Count == 0 ? null : FunctionContract.InOrder(supplied)!,
-            Tools = application.Tools.ListContracts() is [_, ..] tools ? tools : null,
         };
     }
 

@@ -38,8 +38,6 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
 
     public IIridiumPendingCalls PendingCalls => new IridiumPendingCalls(this, context);
 
-    public IIridiumNotebooks Notebooks => new IridiumNotebooks(this, context);
-
     public IridiumEvents Events => new(tenant, context);
 
     public RunLister Runs => new(tenant, context);
@@ -462,20 +460,15 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     }
 
     public async Task<bool> IsCompletedAsync(CallId id, CancellationToken cancellationToken = default) =>
-        await FindPendingAsync(id, cancellationToken).ConfigureAwait(false) is null;
-
-    /// <summary>Returns what is known about a call that has no result; null if it has one.</summary>
-    public async Task<Accepted?> FindPendingAsync(CallId id, CancellationToken cancellationToken) =>
         await RequestResultAsync(id, key => new GetResult(key, Waits: false), cancellationToken)
             .ConfigureAwait(false) switch
         {
-            Accepted pending => pending,
-            Failed { Kind: FailureKind.Faulted, Type: "" } => new Accepted(),
+            Accepted or Failed { Kind: FailureKind.Faulted, Type: "" } => false,
             Failed
             {
                 Kind: FailureKind.CallNotFound or FailureKind.NodeUnavailable or FailureKind.StoreUnavailable
             } failure => throw failure.ToException(),
-            _ => null,
+            _ => true,
         };
 
     public async Task<bool> CancelAsync(CallId id, CancellationToken cancellationToken = default) =>

@@ -184,7 +184,7 @@ internal sealed class IridiumCluster(ClientContext context) : IIridiumCluster
     {
         var parsed = HostContract.Parse(contract);
         (NodeServices node, _) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        return await new ContractCheck(context, node, parsed).RunAsync(cancellationToken).ConfigureAwait(false);
+        return await new ContractCheck(node, parsed).RunAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>

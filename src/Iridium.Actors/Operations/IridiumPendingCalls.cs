@@ -44,15 +44,10 @@ internal sealed class IridiumPendingCalls(IridiumClient client, ClientContext co
     public async Task<PendingCall?> GetAsync(string id, CancellationToken cancellationToken = default) =>
         (await FindAsync(id, cancellationToken).ConfigureAwait(false))?.Call;
 
-    public Task<IReadOnlyList<PendingCall>> WaitAsync(string program, CancellationToken cancellationToken = default) =>
-        WaitAsync(program, int.MaxValue, cancellationToken);
-
-    /// <summary>Waits until a program has pending calls, and returns at most a number of them.</summary>
     /// <remarks>It polls, because the program can be on any node. The interval grows with the time waited.</remarks>
     public async Task<IReadOnlyList<PendingCall>> WaitAsync(
         string program,
-        int limit,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken = default
     )
     {
         var id = ProgramId.Parse(Tenant, program);
@@ -64,7 +59,6 @@ internal sealed class IridiumPendingCalls(IridiumClient client, ClientContext co
             {
                 await WaitForRestAsync(id, cancellationToken).ConfigureAwait(false);
                 List<PendingCall> calls = await ReadAsync(query, cancellationToken)
-                    .Take(limit)
                     .OrderBy(stored => stored.Row.Number)
                     .Select(stored => stored.Call)
                     .ToListAsync(cancellationToken)

@@ -23,9 +23,6 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
 
     public ProgramId Id => id;
 
-    /// <summary>How calls create the program, if it is one of the node's own; otherwise null.</summary>
-    public Creation? OwnCreation { get; init; }
-
     /// <summary>Null unless its calls come from a link. They then never create the program.</summary>
     public LinkUse? Link { get; init; }
 
@@ -365,7 +362,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     public override string ToString() => id.ToString();
 
     private Task<T> CallOnFilesAsync<T>(string function, object?[] arguments, CancellationToken cancellationToken) =>
-        new ProgramHandle(id, context) { OwnCreation = OwnCreation, CallsFiles = true }.CallAsync<T>(
+        new ProgramHandle(id, context) { CallsFiles = true }.CallAsync<T>(
             function,
             arguments,
             options: null,
@@ -539,11 +536,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         try
         {
             Invoke invoke = InvokeOf(function, arguments, options, mode);
-            var request = new PendingRequest(id, invoke)
-            {
-                Creation = Link is null ? OwnCreation ?? Creation.FromDeployment : null,
-                IsTrusted = OwnCreation is not null,
-            };
+            var request = new PendingRequest(id, invoke) { Creation = Link is null ? Creation.FromDeployment : null };
             IResponse response = await DeliverAsync(request, invoke.Arguments.Length, options, cancellationToken)
                 .ConfigureAwait(false);
             if (response is Failed)

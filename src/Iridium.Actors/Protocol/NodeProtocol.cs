@@ -41,16 +41,6 @@ internal sealed record ConfirmRevision : INodeRequest;
 /// </summary>
 internal sealed record RefreshDeployment(string Name) : INodeRequest;
 
-/// <summary>
-/// Says that a request was cancelled. The reply is <see cref="CellOfRequest"/> from the node that has served it, and
-/// <see cref="Done"/> from the others.
-/// </summary>
-/// <param name="Id">A <see cref="CellOptions.RequestId"/>.</param>
-internal sealed record CancelCellRequest(string Id) : INodeRequest;
-
-/// <param name="Key">The cell's idempotency key.</param>
-internal sealed record CellOfRequest(string Notebook, string Key) : IResponse;
-
 /// <summary>Passivates a program if it is active on the node, because its catalog row was taken from it.</summary>
 internal sealed record Release(string Name) : INodeRequest;
 

@@ -67,9 +67,6 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
     /// <summary>Whether <see cref="Busy.IsSuspended"/> is final, as it is for a client's request.</summary>
     public bool FailsWhenSuspended { get; set; }
 
-    /// <summary>Whether the node's own client makes it, which may call the programs that have reserved names.</summary>
-    public bool IsTrusted { get; init; }
-
     /// <summary>
     /// Called on the transmitter's thread when the request gets its <see cref="Instance"/>, or its watch.
     /// </summary>

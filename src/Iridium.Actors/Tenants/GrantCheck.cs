@@ -16,8 +16,6 @@ internal sealed class GrantCheck(string tenant, Grants ofTenant, Grants ofDeploy
     /// <summary>The class of the exception that a program gets for a missing grant.</summary>
     public const string ErrorType = "PermissionError";
 
-    private const string OnlyTools = "a notebook can reach only its tools; search_tools() lists them";
-
     /// <summary>Keeps a denial short when it quotes text that the program has chosen.</summary>
     private const int MaxShownLength = 300;
 
@@ -27,13 +25,6 @@ internal sealed class GrantCheck(string tenant, Grants ofTenant, Grants ofDeploy
     public string? Deny(HostCallRequest request, string self) =>
         request switch
         {
-            HostCallRequest.HostFunction tool when ModuleOf(tool.Name) == HostFunctions.ToolsModule => Names.IsNotebook(
-                self
-            )
-                ? null
-                : "only a notebook has tools",
-            not HostCallRequest.End when Names.IsNotebook(self) => OnlyTools,
-            HostCallRequest.End end when end.Program != self && Names.IsNotebook(self) => OnlyTools,
             HostCallRequest.HostFunction function => DenyFunction(function.Name),
             HostCallRequest.Start start => Names.FindInternalUse(start.Name) ?? DenyStart(),
             HostCallRequest.End end when end.Program != self => Names.FindInternalUse(end.Program) ?? DenyEnd(),
@@ -49,9 +40,7 @@ internal sealed class GrantCheck(string tenant, Grants ofTenant, Grants ofDeploy
 
     /// <summary>Checks a call, a send, a timer or a watch that runs a function of a program.</summary>
     public string? DenyCall(string program, string self) =>
-        program == self ? null
-        : Names.IsNotebook(self) ? OnlyTools
-        : Names.FindInternalUse(program) ?? DenyCall();
+        program == self ? null : Names.FindInternalUse(program) ?? DenyCall();
 
     public string? DenyCall() => Deny(grants => grants.CallPrograms, "call other programs", "call-programs");
 

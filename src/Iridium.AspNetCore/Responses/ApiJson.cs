@@ -23,7 +23,7 @@ internal static class ApiJson
             RespectRequiredConstructorParameters = true,
             // Type hints nest up to 32 deep, and each takes two levels of a schema.
             MaxDepth = 128,
-            TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { KeepEscapes, AddCellText } },
+            TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { KeepEscapes } },
             Converters =
             {
                 new JsonStringEnumConverter(JsonNamingPolicy.CamelCase, allowIntegerValues: false),
@@ -47,18 +47,6 @@ internal static class ApiJson
     {
         if (type.Type == typeof(PendingCall))
             type.Properties.Single(one => one.PropertyType == typeof(JsonElement)).CustomConverter = new RawConverter();
-    }
-
-    /// <summary>A cell's result begins with what people read, and also has the text for a language model.</summary>
-    private static void AddCellText(JsonTypeInfo type)
-    {
-        if (type.Type != typeof(CellResult))
-            return;
-        JsonPropertyInfo text = type.CreateJsonPropertyInfo(typeof(string), "text");
-        text.Get = cell => ((CellResult)cell).ToText();
-        type.Properties.Add(text);
-        foreach ((int index, string name) in ((string[])["output", "value", "error", "status"]).Index())
-            type.Properties.Single(one => one.Name == name).Order = int.MinValue + index;
     }
 
     /// <summary>The default converter rents an array as large as the text, which the pool would keep.</summary>

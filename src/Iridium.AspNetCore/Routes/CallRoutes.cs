@@ -28,14 +28,14 @@ internal static class CallRoutes
         "How long after it is committed the call runs, such as 90s or 7d."
     );
 
-    public static readonly ApiParameter Wait = new(
+    private static readonly ApiParameter Wait = new(
         "wait",
         "string",
         "How long to wait for the result, such as 30s, up to 60m. The default is not to wait."
     );
 
     /// <summary>Bounds how long a request can occupy a connection while it waits for a result.</summary>
-    public static readonly TimeSpan MaxWait = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromHours(1);
 
     public static ApiRoute[] All =>
         [
@@ -92,10 +92,10 @@ internal static class CallRoutes
         return await program.QueryAsync<JsonElement>(body.Expression, request.Cancellation);
     }
 
-    public static TimeSpan DefaultWaitOf(ApiRequest request) =>
+    private static TimeSpan DefaultWaitOf(ApiRequest request) =>
         request.Client.Context.Options.Limits.CallTimeout is var timeout && timeout < MaxWait ? timeout : MaxWait;
 
-    public static CallId CallIdOf(ApiRequest request) =>
+    private static CallId CallIdOf(ApiRequest request) =>
         CallId.TryParse(request.Segment("id"), out CallId? id)
             ? id
             : throw ApiProblem.BadRequest("This is not a call id. Pass the whole id that a send returned.");

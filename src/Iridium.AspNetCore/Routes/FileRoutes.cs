@@ -10,7 +10,7 @@ internal static class FileRoutes
 {
     private const string Files = "/programs/{deployment}[/{key}]/-/files";
     private const string File = Files + "/{path}";
-    public const string PathNote = " A relative path starts at /app. Write each slash as %2F.";
+    private const string PathNote = " A relative path starts at /app. Write each slash as %2F.";
 
     public static ApiRoute[] All =>
         [
@@ -32,14 +32,10 @@ internal static class FileRoutes
     private static IProgramAdmin ProgramOf(ApiRequest request) =>
         request.Client.GetProgram(request.Segment("deployment"), request.Segment("key"));
 
-    private static async Task ReadAsync(ApiRequest request) =>
-        await SendAsync(request, await ProgramOf(request).ReadFileAsync(request.Segment("path"), request.Cancellation));
-
-    /// <param name="content">Null if there is no such file.</param>
-    public static async Task SendAsync(ApiRequest request, byte[]? content)
+    private static async Task ReadAsync(ApiRequest request)
     {
-        if (content is null)
-            throw NoFile(request);
+        byte[] content = await ProgramOf(request).ReadFileAsync(request.Segment("path"), request.Cancellation)
+            ?? throw NoFile(request);
         request.RenewDeadline();
         HttpResponse response = request.Context.Response;
         // A program chooses the content, so a browser must never interpret it.
@@ -65,6 +61,6 @@ internal static class FileRoutes
             throw NoFile(request);
     }
 
-    public static ApiProblem NoFile(ApiRequest request) =>
+    private static ApiProblem NoFile(ApiRequest request) =>
         new(404, "file-not-found", $"The program has no file '{ApiRequest.Shorten(request.Segment("path"))}'.");
 }

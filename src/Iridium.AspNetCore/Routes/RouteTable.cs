@@ -25,7 +25,6 @@ internal sealed class RouteTable
             .. RunRoutes.All,
             .. new LinkRoutes(services).All,
             .. FileRoutes.All,
-            .. NotebookRoutes.All,
             .. DeploymentRoutes.All,
             .. SettingRoutes.All,
             .. RolloutRoutes.All,

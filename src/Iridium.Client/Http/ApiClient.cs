@@ -104,11 +104,7 @@ internal sealed record ApiClient(HttpClient Http, string Address, CancellationTo
     /// Reads server-sent events until the server ends the stream. With a body, the request is a POST.
     /// </summary>
     /// <remarks><c>SseParser</c> hides the heartbeats, and so cannot tell a quiet stream from a dead one.</remarks>
-    public async IAsyncEnumerable<Received<T>> ReadEventsAsync<T>(
-        string path,
-        object? body = null,
-        string? idempotencyKey = null
-    )
+    public async IAsyncEnumerable<Received<T>> ReadEventsAsync<T>(string path, object? body = null)
     {
         // A body can take any time to upload.
         using HttpResponseMessage response = await (
@@ -116,7 +112,7 @@ internal sealed record ApiClient(HttpClient Http, string Address, CancellationTo
                 ? UnlessSilentAsync(late =>
                     (this with { Cancellation = late }).OpenAsync(HttpMethod.Get, path, accept: EventStream)
                 )
-                : OpenAsync(HttpMethod.Post, path, body, idempotencyKey, EventStream)
+                : OpenAsync(HttpMethod.Post, path, body, accept: EventStream)
         ).ConfigureAwait(false);
         if (response.Content.Headers.ContentType?.MediaType != EventStream)
             throw NotAnApi(response.StatusCode);

@@ -61,7 +61,7 @@ internal static class ProgramPage
             ? FailureNotice(visit, program, failure, settled, isOld: laterVersion == program.Version)
             : None;
         Html content = $"""
-            {TitleBar(heading, Status(program.Status), $"{NotebookPages.LinkFrom(visit, program.Id)}{buttons}")}
+            {TitleBar(heading, Status(program.Status), buttons)}
             <div id="result" data-keep aria-live="polite"></div>
             {Facts(visit, program)}
             <div>{problem}{lastFailure}

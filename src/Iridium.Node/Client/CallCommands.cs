@@ -10,7 +10,7 @@ namespace Iridium.Node.Client;
 internal static class CallCommands
 {
     /// <summary>Proxies commonly close a request that is silent for a minute.</summary>
-    public const string PollTime = "30s";
+    private const string PollTime = "30s";
 
     public static Command[] Create()
     {

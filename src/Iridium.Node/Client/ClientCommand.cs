@@ -21,7 +21,6 @@ internal sealed class ClientCommand(string name, string description, Symbol[] sy
             .. EventCommands.Create(),
             LinkCommands.Create(),
             FileCommands.Create(),
-            new NotebookCommands().Create(),
             .. ArchiveCommands.Create(),
             JobCommands.Create(),
             HostCommands.Create(),

@@ -13,27 +13,6 @@ internal static class FileCommands
     public static Command Create()
     {
         var program = new TextArgument("program", "The instance: deployment, or deployment/key");
-        return Create(
-            program,
-            "Read and change the files in a program's own file system",
-            "files",
-            "report/may",
-            session => $"/programs/{ApiPath.Of(session.Get(program))}/-/files"
-        );
-    }
-
-    /// <param name="program">The argument that names whose files they are.</param>
-    /// <param name="command">The words before the subcommand, for the examples.</param>
-    /// <param name="example">A value of <paramref name="program"/>, for the examples.</param>
-    /// <param name="filesOf">Returns the route of the list of files.</param>
-    public static Command Create(
-        Argument<string> program,
-        string description,
-        string command,
-        string example,
-        Func<ClientSession, string> filesOf
-    )
-    {
         var path = new TextArgument("path", "The program's file; a relative path starts at /app");
         var source = new TextArgument("file", "The local file, or - for standard input");
         var target = new Argument<string>("file")
@@ -42,21 +21,22 @@ internal static class FileCommands
             DefaultValueFactory = _ => StandardStream,
         };
 
-        string FileOf(ClientSession session) => $"{filesOf(session)}/{ApiPath.Segment(session.Get(path))}";
-        return new Command("files", description)
+        string FilesOf(ClientSession session) => $"/programs/{ApiPath.Of(session.Get(program))}/-/files";
+        string FileOf(ClientSession session) => $"{FilesOf(session)}/{ApiPath.Segment(session.Get(path))}";
+        return new Command("files", "Read and change the files in a program's own file system")
         {
             new ClientCommand("list", "List the files that have been written", [program], session =>
-                ListAsync(session, filesOf(session))
+                ListAsync(session, FilesOf(session))
             ),
             new ClientCommand(
                 "get",
-                $"Print or save a file: iridium {command} get {example} orders.csv",
+                "Print or save a file: iridium files get report/may orders.csv",
                 [program, path, target],
                 session => GetAsync(session, FileOf(session), session.Get(target))
             ),
             new ClientCommand(
                 "put",
-                $"Create or replace a file: iridium {command} put {example} rates.csv ~/rates.csv",
+                "Create or replace a file: iridium files put report/may rates.csv ~/rates.csv",
                 [program, path, source],
                 async session =>
                 {

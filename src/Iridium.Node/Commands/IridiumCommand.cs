@@ -45,7 +45,7 @@ internal sealed class IridiumCommand
         [
             .. _standalone.Create(_settings),
             nodes.Dev(),
-            nodes.Mcp(),
+            McpCommand.Create(),
             .. clients,
             nodes.Store(),
             NodeCommands.Certs(),

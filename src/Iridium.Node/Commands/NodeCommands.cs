@@ -64,14 +64,6 @@ internal sealed class NodeCommands(SettingOptions settings)
         );
     }
 
-    public Command Mcp() =>
-        new LocalCommand(
-            "mcp",
-            "Serve Python notebooks to an MCP client on standard input and output, with a node of its own",
-            [.. settings.Of(nameof(NodeSettings.McpDeployments)), .. _store, .. _node],
-            run => McpService.RunAsync(run.Settings)
-        );
-
     public Command Doctor() =>
         new LocalCommand(
             "doctor",

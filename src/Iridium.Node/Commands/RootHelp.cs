@@ -28,7 +28,7 @@ internal sealed class RootHelp(HelpAction standard) : SynchronousCommandLineActi
         ("Remove or move", ["terminate", "delete", "export", "import"]),
         ("Manage tenants", ["tenants", "token", "secrets", "recipes", "settings", "rate-limits"]),
         ("Run a cluster", ["dev", "doctor", "certs", "store", "host", "pbm"]),
-        ("Serve agents", ["mcp", "notebooks"]),
+        ("Serve assistants", ["mcp"]),
         ("Use this tool", ["help", "completion"]),
     ];
 

@@ -82,9 +82,7 @@ internal sealed class EndpointServer(WebApplication application) : IAsyncDisposa
             "/",
             new IridiumDashboardOptions { AllowsTokenSignIn = true, FindStartupNotice = findStartupNotice }
         );
-        IEndpointConventionBuilder mcp = application.MapIridiumMcp(
-            options: McpOptionsOf(node.GetRequiredService<NodeSettings>())
-        );
+        IEndpointConventionBuilder mcp = application.MapIridiumMcp();
         IEndpointConventionBuilder? metrics = Telemetry.IsDisabled
             ? null
             : application.MapPrometheusScrapingEndpoint().RequireIridiumRole(IridiumRoles.Read | IridiumRoles.Monitor);
@@ -164,8 +162,4 @@ internal sealed class EndpointServer(WebApplication application) : IAsyncDisposa
         context.Response.ContentType = "text/plain; charset=utf-8";
         return context.Response.WriteAsync(reason is null ? $"{report.Status}" : $"{report.Status}: {reason}");
     }
-
-    /// <summary>The options of the MCP server, over HTTP and on the standard streams.</summary>
-    public static IridiumMcpOptions McpOptionsOf(NodeSettings settings) =>
-        new() { Deployments = settings.McpDeployments.Split([' ', ','], StringSplitOptions.RemoveEmptyEntries) };
 }

@@ -5,7 +5,6 @@ using Akka.Configuration;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
 using Iridium.Actors;
-using Iridium.Mcp;
 using Iridium.Node.Demo;
 using Iridium.Node.Endpoints;
 using Iridium.Node.Options;
@@ -35,7 +34,6 @@ internal static class NodeApplication
         // SQLite calls block their threads, and heartbeats must not wait for the pool to grow.
         ThreadPool.SetMinThreads(Environment.ProcessorCount + 2, 1);
         using NodeResources resources = new NodeResources(options, Environment.GetEnvironmentVariable);
-        resources.Notes.AddRange(options.File.Warnings);
         if (options.PublicHost is null && PublicAddress.IsNeeded(options.Server.Endpoint.Host))
         {
             options = options with { PublicHost = PublicAddress.Find() };
@@ -91,11 +89,8 @@ internal static class NodeApplication
             iridium.ReadHocon(config);
             iridium.Node.Api.Expect("/api");
             iridium.Node.DataFolder = resources.Folder;
-            iridium.Store.Location = options.HasOwnStore
-                ? Path.Combine(resources.Folder, $"programs-{resources.Alias}.db")
-                : options.StoreIn(resources.Folder);
+            iridium.Store.Location = options.StoreIn(resources.Folder);
         });
-        runtime.AddMcpServers(options.File.McpServers);
         if (options.IsDemo || Environment.GetEnvironmentVariable(DemoShop.MemberVariable) is { Length: > 0 })
             DemoShop.AddTo(runtime);
         builder.Services.AddAkka(NodeHocon.SystemName, akka =>
@@ -123,8 +118,6 @@ internal static class NodeApplication
             .AddSingleton<IHostLifetime, SignalLifetime>()
             .AddSingleton<Sessions>()
             .AddHostedService<NodeService>();
-        if (options.ServesMcp)
-            builder.Services.AddHostedService<McpService>();
         IHost host = builder.Build();
         try
         {

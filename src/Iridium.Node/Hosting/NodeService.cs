@@ -123,7 +123,7 @@ internal sealed class NodeService(
     {
         if (options.DaemonMode || options.Join is not null)
             _ = startEndpoints();
-        if (Environment.GetEnvironmentVariable(EndsWithInput) is { Length: > 0 } && !options.ServesMcp)
+        if (Environment.GetEnvironmentVariable(EndsWithInput) is { Length: > 0 })
             EndWithInput();
 
         // An interactive node types the command, so that the user sees its usual output.

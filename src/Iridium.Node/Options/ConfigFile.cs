@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Configuration;
-using Iridium.Mcp;
 using Iridium.Vm.Assembly;
 
 namespace Iridium.Node.Options;
@@ -26,12 +25,6 @@ public sealed class ConfigFile
     /// <remarks>Even an empty configuration starts Akka.NET's parser, which most commands never need.</remarks>
     public Config Config => _config ?? Config.Empty;
 
-    /// <summary>The file's <c>mcpServers</c>.</summary>
-    public IReadOnlyList<McpServerDefinition> McpServers { get; private init; } = [];
-
-    /// <summary>What has been ignored in those.</summary>
-    public IReadOnlyList<string> Warnings { get; private init; } = [];
-
     /// <param name="name">The path as the user specified it.</param>
     /// <param name="variable">Reads the environment variable for a <c>${NAME}</c> substitution.</param>
     /// <exception cref="UserErrorException">
@@ -41,9 +34,6 @@ public sealed class ConfigFile
     {
         HoconValue.Object file = Read(name, name, depth: 0);
         HoconValue.Object resolved = new HoconResolver(file, variable).Resolve();
-        var section = new McpServerSection(variable);
-        McpServerDefinition[] servers = [.. section.Read(resolved).DistinctBy(server => server.Name)];
-        resolved = McpServerSection.Without(resolved);
         ImmutableArray<UserError> errors =
         [
             .. new KeyCheck(ReferenceConfig.Everything.Root.GetObject()).Check(file, resolved),
@@ -53,7 +43,7 @@ public sealed class ConfigFile
             throw new UserErrorException(errors);
         Config config = ConfigurationFactory.ParseString(resolved.ToJson().ToJsonString());
         CheckRanges(name, config);
-        return new ConfigFile(name, config) { McpServers = servers, Warnings = section.Warnings };
+        return new ConfigFile(name, config);
     }
 
     /// <returns>Null if the file does not set the key.</returns>

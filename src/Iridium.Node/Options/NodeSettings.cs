@@ -155,12 +155,6 @@ public sealed record NodeSettings
     [Description("Audience that those tokens must have")]
     public string? JwtAudience { get; init; }
 
-    [Setting("mcp-deployments", SettingKind.Text, "iridium.mcp.deployments")]
-    [Description(
-        "Deployments whose functions MCP clients get as tools, separated by spaces or commas; tool-* matches a prefix"
-    )]
-    public string McpDeployments { get; init; } = "";
-
     [Setting(
         "data-root-dir",
         SettingKind.Path,
@@ -230,12 +224,6 @@ public sealed record NodeSettings
         Listen(new(RemoteShellHost, RemoteShellPort), nameof(RemoteShellHost), nameof(RemoteShellPort));
 
     public ListenOptions Http => Listen(new(HttpHost, HttpPort), nameof(HttpHost), nameof(HttpPort));
-
-    /// <summary>Whether the node serves MCP on its standard streams, as <c>iridium mcp</c> does.</summary>
-    public bool ServesMcp { get; init; }
-
-    /// <summary>Whether the default store is this node's alone, and is not shared within the data directory.</summary>
-    public bool HasOwnStore { get; init; }
 
     /// <summary>
     /// The number of nodes of <c>iridium dev</c>, including this one. The others are child processes.

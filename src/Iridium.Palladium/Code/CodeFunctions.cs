@@ -23,7 +23,6 @@ internal static class CodeFunctions
             },
             { "eval", "source, /, globals=None, locals=None", Evaluate },
             { "_compile", "text, file, mode, /", Compile },
-            { "_compile_cell", "text, file, /", CompileCell },
             { "_parse", "text, file, /", Parse },
             { "_library_source", "name, /", LibrarySource },
         };
@@ -50,14 +49,6 @@ internal static class CodeFunctions
         call.Meter.Scan<char>(text.Length);
         byte[] image = RuntimeCompiler.CompileCode(call.Machine, text, file, mode);
         return new CodeObject(call.Machine.Loader.AddCode(image));
-    }
-
-    private static Value CompileCell(ref NativeCall call)
-    {
-        call.Meter.Scan<char>(call.String(0).Length);
-        (byte[] image, Value facts) = RuntimeCompiler.CompileCell(call.Machine, call.String(0), FileAt(ref call));
-        var code = call.Meter.TakeObject(new CodeObject(call.Machine.Loader.AddCode(image)));
-        return new TupleObject(code, facts);
     }
 
     private static Value Parse(ref NativeCall call)

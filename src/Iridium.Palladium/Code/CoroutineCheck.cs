@@ -51,7 +51,7 @@ internal sealed class CoroutineCheck(ModuleIndex index, HostDeclarations host, H
             origin is "iridium.publish"
             || origin?.Split('.') is (["requests" or "httpx", _] or ["iridium", "http", _]) and [.., var method]
                 && ConnectionReader.Methods.Contains(method)
-            || host.FindFunction(origin) is ({ IsAsync: false } function, _) && !IsMaybeAwaitable(function);
+            || host.FindFunction(origin) is ({ IsAsync: false }, _);
         if (isPlain)
             index.Warn(span, $"{NameOf(call)}() is not async, so `await` fails after it has run", "remove `await`");
     }
@@ -80,9 +80,6 @@ internal sealed class CoroutineCheck(ModuleIndex index, HostDeclarations host, H
 
     private string NameOf(Expression.Call call) => index.Quote(call.Function) ?? call.Function.LastName ?? "...";
 
-    private static bool IsMaybeAwaitable(Statement.Function function) =>
-        function.Signature.Returns?.LastName == HostModule.MaybeAwaitable;
-
     private bool MakesCoroutine(Expression.Call call, Place place)
     {
         if (FindOwn(call.Function) is { } own)
@@ -90,7 +87,7 @@ internal sealed class CoroutineCheck(ModuleIndex index, HostDeclarations host, H
         if (index.OriginOf(call.Function) is not { } origin)
             return false;
         if (host.FindFunction(origin) is var (declared, _))
-            return declared.IsAsync || place.Scope.Frame.IsAsync && IsMaybeAwaitable(declared);
+            return declared.IsAsync;
         if (index.FindImported(origin) is var (module, imported))
             return imported is { IsAsync: true, Decorators: [] } && !module.Names[imported].IsGenerator;
         // Its tasks start by themselves, but an event's own instance ends them when the handler returns.

@@ -25,8 +25,6 @@ internal sealed partial class FunctionCompiler
         else if (!TryCallLength(call, callee) && !TryReduce(call, callee))
         {
             Evaluate(call.Function, callee);
-            if (_module.Cell?.Defers(call) == true)
-                CallPrelude("deferred_in_cell", callee, callee);
             if (plain)
                 CallPlain(call.Arguments, call.Span, callee);
             else

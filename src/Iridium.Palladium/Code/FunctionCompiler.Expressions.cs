@@ -60,12 +60,6 @@ internal sealed partial class FunctionCompiler
                 At(subscript.Span);
                 Emit(Opcode.Getitem, target, container, index);
                 break;
-            // The loop is already running in a cell that awaits, so asyncio.run() can only mean to await too.
-            case Expression.Call call
-                when _frame is { Kind: ScopeKind.Module, IsAsync: true }
-                    && CellAnalysis.ArgumentOfRun(call) is { } main:
-                EvaluateRarer(new Expression.Await(main, call.Span), target);
-                break;
             case Expression.Call call:
                 EvaluateCall(call, target);
                 break;
@@ -125,8 +119,6 @@ internal sealed partial class FunctionCompiler
                 int awaited = Temporary();
                 Evaluate(await.Value, awaited);
                 At(await.Span);
-                if (_module.Cell is not null)
-                    CallPrelude("awaitable_in_cell", awaited, awaited);
                 Await(awaited, target);
                 break;
             case Expression.Yield yield:

@@ -12,9 +12,6 @@ namespace Iridium.Palladium.Code;
 /// </summary>
 internal static class HostModule
 {
-    /// <summary>The result type of a function that is awaited inside <c>async def</c> and blocks elsewhere.</summary>
-    public const string MaybeAwaitable = "AwaitedInAsyncDef";
-
     /// <summary>The attribute of a stub's class that has the name under which the host has registered it.</summary>
     public const string ClassName = "__host_class__";
 
@@ -28,7 +25,7 @@ internal static class HostModule
     /// The functions of <see cref="HostCallModule"/>. Their aliases cannot collide with a host function's name or
     /// parameters.
     /// </summary>
-    private static readonly string[] Natives = ["ask", "ask_async", "in_coroutine"];
+    private static readonly string[] Natives = ["ask", "ask_async"];
 
     /// <param name="stub">The parsed stub.</param>
     /// <param name="name">The module's name.</param>
@@ -86,12 +83,7 @@ internal static class HostModule
     private static Statement.Function Fill(Statement.Function function, string module, string source, string? contract)
     {
         Span span = function.Header;
-        Expression result = Request(function, module, function.IsAsync);
-        if (function.Signature.Returns is Expression.Name { Id: MaybeAwaitable })
-        {
-            Expression awaitable = Request(function, module, isAsync: true);
-            result = new Expression.Conditional(Call("in_coroutine", [], span), awaitable, result, span);
-        }
+        Expression result = Request(function, module);
         // The annotations are never evaluated. The docstring records them; see HostSignatures.
         var recorded = new Expression.Constant(SignatureOf(function.Signature.Parameters, source) + contract, span);
         var signature = new Signature(
@@ -109,7 +101,7 @@ internal static class HostModule
         };
     }
 
-    private static Expression.Call Request(Statement.Function function, string module, bool isAsync)
+    private static Expression.Call Request(Statement.Function function, string module)
     {
         Span span = function.Header;
         var arguments = ImmutableArray.CreateBuilder<Argument>();
@@ -117,7 +109,7 @@ internal static class HostModule
         // The arguments of an async call are stored, which an ellipsis cannot be. As keywords, omitted ones can be left
         // out.
         bool usesKeywords =
-            isAsync && function.Signature.Parameters.All(parameter => parameter.Kind != ParameterKind.Star);
+            function.IsAsync && function.Signature.Parameters.All(parameter => parameter.Kind != ParameterKind.Star);
         foreach (Parameter parameter in function.Signature.Parameters)
         {
             ArgumentKind kind =
@@ -127,9 +119,7 @@ internal static class HostModule
             string? keyword = usesKeywords ? parameter.Name : null;
             arguments.Add(new Argument(kind, keyword, new Expression.Name(parameter.Name, span), span));
         }
-        return Call(isAsync ? "ask_async" : "ask", arguments.ToImmutable(), span);
+        var native = new Expression.Name(AliasOf(function.IsAsync ? "ask_async" : "ask"), span);
+        return new Expression.Call(native, arguments.ToImmutable(), span);
     }
-
-    private static Expression.Call Call(string native, ImmutableArray<Argument> arguments, Span span) =>
-        new(new Expression.Name(AliasOf(native), span), arguments, span);
 }

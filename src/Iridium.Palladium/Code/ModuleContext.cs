@@ -67,9 +67,6 @@ internal sealed record ModuleContext(
     /// <summary>In a REPL, whether expression statements print their values.</summary>
     public bool ShowsValues { get; init; }
 
-    /// <summary>For a notebook's cell, the calls that are deferred; otherwise null.</summary>
-    public CellAnalysis? Cell { get; init; }
-
     /// <summary>In tests, whether a failed assertion reports both operands.</summary>
     public bool ExplainsAsserts { get; init; }
 

@@ -80,22 +80,6 @@ internal static class RuntimeCompiler
             }));
     }
 
-    /// <summary>Compiles a notebook's cell. Cells rarely repeat, so they are not cached.</summary>
-    /// <returns>
-    /// The image of a <see cref="CodeUnit"/>, and the result of <see cref="CellAnalysis.Describe()"/>.
-    /// </returns>
-    /// <exception cref="ProgramError">The source has an error, or is too large.</exception>
-    public static (byte[] Image, Value Facts) CompileCell(ValueMachine machine, string text, string file)
-    {
-        object?[] facts = [];
-        byte[] image = Charge(machine, budget =>
-        {
-            (CompiledUnit unit, facts) = UnitCompiler.CompileCell(text, file, budget);
-            return unit;
-        });
-        return (image, new SyntaxExport(new SourceText("", file), machine.Heap).ValueOf(facts));
-    }
-
     /// <summary>
     /// Runs a part of the compiler with the budget that the machine's limits allow, and charges for it.
     /// </summary>

@@ -81,11 +81,11 @@ internal sealed class SourceModule(string name, Module tree, NameTable names, Er
     private static ErrorList ErrorsForNames(ErrorList errors) => errors.Count == 0 ? errors : new(errors.Source);
 
     /// <summary>Reads the source of <c>compile</c>, whose variables are looked up by name.</summary>
-    public static SourceModule ReadCode(SourceText source, bool isCell = false)
+    public static SourceModule ReadCode(SourceText source)
     {
         var errors = new ErrorList(source);
-        Module tree = isCell ? CellAnalysis.WithResult(Parser.Parse(errors)) : Parser.Parse(errors);
-        NameTable names = NameTable.Build(tree, ErrorsForNames(errors), sharesGlobals: true, isCell: isCell);
+        Module tree = Parser.Parse(errors);
+        NameTable names = NameTable.Build(tree, ErrorsForNames(errors), sharesGlobals: true);
         names.PassNamespaces();
         return new SourceModule("<code>", tree, names, errors);
     }

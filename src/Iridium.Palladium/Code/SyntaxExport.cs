@@ -273,7 +273,7 @@ internal sealed class SyntaxExport(SourceText source, Heap heap)
         arguments.Where(argument => argument.IsNamed);
 
     /// <summary>Converts a constant, a list of fields, or a node, which becomes a later entry.</summary>
-    public Value ValueOf(object? field)
+    private Value ValueOf(object? field)
     {
         switch (field)
         {

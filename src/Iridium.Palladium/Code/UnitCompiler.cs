@@ -63,25 +63,11 @@ internal static class UnitCompiler
         return Write(module, budget, body, showsValues: mode == CodeMode.Single);
     }
 
-    /// <summary>
-    /// Compiles a notebook's cell, which returns its last expression and is a coroutine if it awaits.
-    /// </summary>
-    /// <returns>With the code, the result of <see cref="CellAnalysis.Describe()"/>.</returns>
-    /// <exception cref="ProgramTooLargeException">The budget is exceeded.</exception>
-    public static (CompiledUnit Unit, object?[] Facts) CompileCell(string text, string file, CompileBudget budget)
-    {
-        SourceModule module = SourceModule.ReadCode(budget.Admit(text, file), isCell: true);
-        CellAnalysis? cell = module.Errors.Count == 0 ? new CellAnalysis(module) : null;
-        object?[] facts = cell?.Describe() ?? [];
-        return (Write(module, budget, module.Tree.Body, cell: cell), facts);
-    }
-
     private static CompiledUnit Write(
         SourceModule module,
         CompileBudget? budget,
         ImmutableArray<Statement> body,
-        bool showsValues = false,
-        CellAnalysis? cell = null
+        bool showsValues = false
     )
     {
         var image = new ImageBuilder();
@@ -92,7 +78,6 @@ internal static class UnitCompiler
             {
                 AccumulatesGlobals = !module.Names.FindsGlobalsByName,
                 ShowsValues = showsValues,
-                Cell = cell,
                 IsInternal = name => LibrarySources.IsInternal(name, LibrarySources.Find),
                 Placeholders = module.IsLibrary || module.Names.FindsGlobalsByName ? [] : Placeholders.FindAll(module),
             };

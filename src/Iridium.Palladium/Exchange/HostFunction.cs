@@ -49,15 +49,6 @@ internal sealed class HostFunction(
 
     public HostFunctionOptions? Options { get; init; }
 
-    /// <summary>
-    /// Whether the function is awaited inside <c>async def</c> and blocks elsewhere, because language models write
-    /// both.
-    /// </summary>
-    public bool IsAwaitedInCoroutines { get; init; }
-
-    /// <summary>A description for people and language models; null for the method's documentation.</summary>
-    public string? Description { get; init; }
-
     public MethodInfo? Method { get; init; }
 
     private bool NeedsLedger => Options is { RequiresApproval: true } or { IsAtMostOnce: true };
@@ -164,7 +155,7 @@ internal sealed class HostFunction(
                 arguments[index] =
                     parameter.IsRest ? ConvertAll(writer, parameter, given[index..])
                     : given[index].Ref == SingletonObject.Ellipsis ? parameter.Default
-                    : Convert(parameter.Writer ?? writer, parameter, given[index]);
+                    : Convert(writer, parameter, given[index]);
             }
             catch (ProgramError)
             {

@@ -6,15 +6,6 @@ namespace Iridium.Palladium.Exchange;
 /// <summary>A parameter of a host function, as a program sees it.</summary>
 internal sealed class HostParameter
 {
-    public HostParameter(string name, Type type, bool isRequired, object? @default = null)
-    {
-        Name = name;
-        Type = type;
-        HasDefault = !isRequired;
-        Default = @default;
-        MayBeNone = type == typeof(JsonElement);
-    }
-
     /// <param name="naming">Converts the name to Python's.</param>
     public HostParameter(ParameterInfo parameter, JsonNamingPolicy? naming)
     {
@@ -34,19 +25,16 @@ internal sealed class HostParameter
 
     public string Name { get; }
 
-    public ParameterInfo? Source { get; }
+    public ParameterInfo Source { get; }
 
     /// <summary>The names by which older versions know it; see <see cref="FormerNameAttribute"/>.</summary>
-    public string[] FormerNames { get; init; } = [];
-
-    /// <summary>The type to write in stubs, if it is more precise than <see cref="Type"/>.</summary>
-    public string? StubType { get; init; }
+    public string[] FormerNames { get; }
 
     /// <summary>The parameter's type, or the element type for <c>params</c>.</summary>
     public Type Type { get; }
 
-    /// <summary>The annotations of <see cref="Type"/>; null if it does not come from a method.</summary>
-    public NullabilityInfo? Nullability { get; init; }
+    /// <summary>The annotations of <see cref="Type"/>.</summary>
+    public NullabilityInfo? Nullability { get; }
 
     /// <summary>Whether this is a <c>params</c> parameter, which takes the remaining arguments.</summary>
     public bool IsRest { get; }
@@ -55,10 +43,7 @@ internal sealed class HostParameter
 
     public object? Default { get; }
 
-    public bool MayBeNone { get; init; }
-
-    /// <summary>Replaces the host's writer if the function has its own JSON options.</summary>
-    public ValueWriter? Writer { get; init; }
+    public bool MayBeNone { get; }
 
     /// <summary>Reflection reports a struct's <c>default</c> as null, and a nullable enum's as a number.</summary>
     public static object? DefaultOf(ParameterInfo parameter) =>

@@ -15,7 +15,7 @@ internal static class Naming
     /// Returns the names that a method may have had in Python. Each way of registering it derives a name differently,
     /// and <see cref="FormerNameAttribute"/> takes the one in C# too.
     /// </summary>
-    public static string[] FormerNamesOf(MethodInfo? method, string name, JsonNamingPolicy? naming = null) =>
+    public static string[] FormerNamesOf(MethodInfo method, string name, JsonNamingPolicy? naming) =>
         [
             .. FormerNameAttribute
                 .Of(method)

@@ -66,8 +66,6 @@ internal static class StubWriter
         );
         foreach (string module in within)
             text.Append(CultureInfo.InvariantCulture, $"from . import {module} as {module}\n");
-        if (functions.Any(function => function.IsAwaitedInCoroutines))
-            text.Append(CultureInfo.InvariantCulture, $"{Code.HostModule.MaybeAwaitable} = Any\n");
         text.Append('\n').Append(classes).Append(body).Append('\n');
         foreach (HostFunction function in functions)
         {
@@ -90,9 +88,9 @@ internal static class StubWriter
     /// <param name="isTaken">As in <see cref="PythonTypes.ForStub"/>.</param>
     public static string TypeOf(HostParameter parameter, PythonTypes types, bool isTaken)
     {
-        string type = parameter.StubType ?? types.ForStub(parameter.Type, isTaken);
+        string type = types.ForStub(parameter.Type, isTaken);
         bool isNullableReference = parameter.MayBeNone && !parameter.Type.IsValueType;
-        return parameter.StubType is null && isNullableReference && type != "Any" ? $"{type} | None" : type;
+        return isNullableReference && type != "Any" ? $"{type} | None" : type;
     }
 
     /// <returns>Null if the parameter is required.</returns>
@@ -105,9 +103,7 @@ internal static class StubWriter
         string header =
             $"{indent}{(function.Options is { IsAsync: true } ? "async " : "")}def {function.Name}"
             + $"({string.Join(", ", isMethod ? parameters.Prepend("self") : parameters)})";
-        string result = function.IsAwaitedInCoroutines
-            ? Code.HostModule.MaybeAwaitable
-            : types.ForStub(function.Result, isTaken: false);
+        string result = types.ForStub(function.Result, isTaken: false);
         string docstring = Docstring(DocumentationOf(function), $"{indent}    ");
         return $"{header} -> {result}:{(docstring.Length == 0 ? " ..." : "")}\n{docstring}";
     }
@@ -122,12 +118,12 @@ internal static class StubWriter
             select $"\n    {parameter.Name}: {text}"
         );
         string result = XmlDocumentation.ResultOf(function.Method);
-        return (function.Description ?? XmlDocumentation.SummaryOf(function.Method))
+        return XmlDocumentation.SummaryOf(function.Method)
             + (arguments.Length == 0 ? "" : $"\n\nArgs:{arguments}")
             + (result.Length == 0 ? "" : $"\n\nReturns:\n    {result}");
     }
 
-    /// <summary>The text can come from a tenant's server, so it must not be able to end the string.</summary>
+    /// <summary>Quotes in the text must not end the string.</summary>
     private static string Docstring(string text, string indent)
     {
         IEnumerable<string> lines =

@@ -12,11 +12,7 @@ namespace Iridium.Palladium.Exchange;
 /// <remarks>
 /// It has no bounds of its own, so it must see only values that <see cref="ValueWriter"/> has walked.
 /// </remarks>
-/// <param name="followsSchema">
-/// Whether the program knows the type by its JSON schema. It may then pass what it gets in results, such as a string
-/// for a date and a list for a set.
-/// </param>
-internal sealed class ValueConverter(JsonSerializerOptions options, bool followsSchema) : DataConverter<Value>(options)
+internal sealed class ValueConverter(JsonSerializerOptions options) : DataConverter<Value>(options)
 {
     protected override Value PlainOf(Value value) => ValueWriter.PlainOf(value);
 
@@ -32,7 +28,7 @@ internal sealed class ValueConverter(JsonSerializerOptions options, bool follows
         bool fits =
             value.Ref is SetObject
                 ? !name.StartsWith("tuple", StringComparison.Ordinal)
-                : followsSchema || !name.StartsWith("set", StringComparison.Ordinal);
+                : !name.StartsWith("set", StringComparison.Ordinal);
         return ValueWriter.TryGetItems(value, out items) && fits;
     }
 
@@ -49,22 +45,10 @@ internal sealed class ValueConverter(JsonSerializerOptions options, bool follows
         return entries;
     }
 
-    protected override Mismatch? FindInKey(Value key, Type type)
-    {
-        if (followsSchema && key.String is not null && !type.IsEnum)
-            return null;
-        return key.IsNone ? Wrong(PythonTypes.Of(type), key) : Find(key, type, nullability: null);
-    }
+    protected override Mismatch? FindInKey(Value key, Type type) =>
+        key.IsNone ? Wrong(PythonTypes.Of(type), key) : Find(key, type, nullability: null);
 
-    protected override Shape ShapeOfScalar(Type type, string name)
-    {
-        Shape exact = ExactShapeOf(type, name);
-        return followsSchema && name is "bytes" or "date" or "time" or "timedelta" or "datetime"
-            ? new Shape(exact.Name, (value, _) => value.String is null ? exact.Check(value, null) : null)
-            : exact;
-    }
-
-    private Shape ExactShapeOf(Type type, string name) =>
+    protected override Shape ShapeOfScalar(Type type, string name) =>
         name switch
         {
             "str" => Simple(name, value => value.String is not null),

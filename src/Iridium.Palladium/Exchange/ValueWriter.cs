@@ -15,8 +15,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Exchange;
 
 /// <summary>Copies Python values into .NET objects. Uncommon types go through the host's JSON serializer.</summary>
-/// <param name="followsSchema">As in <see cref="ValueConverter"/>.</param>
-internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSchema = false)
+internal sealed class ValueWriter(JsonSerializerOptions options)
 {
     /// <summary>Protects the thread's stack from deep data, and is how a cycle is detected.</summary>
     private const int MaxDepth = 64;
@@ -49,7 +48,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
 
     public JsonSerializerOptions Options => options;
 
-    public ValueConverter Converter => field ??= new ValueConverter(options, followsSchema);
+    public ValueConverter Converter => field ??= new ValueConverter(options);
 
     private readonly record struct Walk(int Depth, StrongBox<long> BytesLeft)
     {

@@ -147,8 +147,6 @@ internal sealed partial class NameCollector
                 break;
             case Expression.Await await:
                 CheckAwait(await.Span);
-                if (table.IsCell)
-                    table.Awaited.Add((await.Value, _scope));
                 Visit(await.Value);
                 break;
             case Expression.Yield yield:
@@ -353,7 +351,7 @@ internal sealed partial class NameCollector
     private void CheckAwait(Span span)
     {
         Scope frame = _scope.Frame;
-        if (frame.Kind == ScopeKind.Generator || IsTopLevelOfCell(frame))
+        if (frame.Kind == ScopeKind.Generator)
             frame.IsAsync = true;
         else if (!frame.HasVariables)
             errors.Add(span, ErrorMessages.AwaitOutside);
@@ -363,16 +361,14 @@ internal sealed partial class NameCollector
 
     private void CheckAsync(Span span, string statement)
     {
-        if (IsTopLevelOfCell(_scope))
-            _scope.IsAsync = true;
-        else if (!_scope.IsAsync)
+        if (!_scope.IsAsync)
             errors.Add(span, ErrorMessages.OutsideAsync(statement));
     }
 
     private void CheckAsyncComprehension(Span span)
     {
         Scope frame = _scope.Frame;
-        if (frame.Kind == ScopeKind.Generator || IsTopLevelOfCell(frame))
+        if (frame.Kind == ScopeKind.Generator)
             frame.IsAsync = true;
         else if (!frame.IsAsync)
             errors.Add(span, ErrorMessages.AsyncComprehension);

@@ -55,8 +55,6 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
             case Statement.Evaluation evaluation:
                 if (_scope.Kind == ScopeKind.Module)
                     NoteChange(evaluation.Value);
-                if (evaluation.Value is Expression.Call call)
-                    table.DroppedCalls.Add(new FoundCall(call, _scope));
                 Visit(evaluation.Value);
                 break;
             case Statement.Assignment assignment:
@@ -229,15 +227,13 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
     private void VisitReturn(Statement.Return returned)
     {
         Visit(returned.Value);
-        if (!_scope.HasVariables && !IsTopLevelOfCell(_scope))
+        if (!_scope.HasVariables)
             errors.Add(returned.Span, ErrorMessages.ReturnOutside);
         if (returned.Value is null)
             return;
         _returned ??= returned.Span;
         CheckAsyncGenerator();
     }
-
-    private bool IsTopLevelOfCell(Scope scope) => table.IsCell && scope.Kind == ScopeKind.Module;
 
     private void CheckAsyncGenerator()
     {

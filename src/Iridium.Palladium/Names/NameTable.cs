@@ -22,12 +22,6 @@ internal sealed class NameTable(Scope module, Guards guards)
     /// <summary>Whether <see cref="PassNamespaces"/> has been called.</summary>
     public bool FindsGlobalsByName { get; private set; }
 
-    /// <summary>Whether this is a notebook's cell, whose top-level code may await and return.</summary>
-    public bool IsCell { get; private init; }
-
-    /// <summary>The operands of <c>await</c> in a cell.</summary>
-    public List<(Expression Value, Scope Scope)> Awaited { get; } = [];
-
     public bool HasYield { get; set; }
 
     /// <summary>The imports in source order.</summary>
@@ -53,9 +47,6 @@ internal sealed class NameTable(Scope module, Guards guards)
     public List<FoundAttribute> Attributes { get; } = [];
 
     public List<FoundBinding> Bindings { get; } = [];
-
-    /// <summary>Calls whose results are discarded.</summary>
-    public List<FoundCall> DroppedCalls { get; } = [];
 
     /// <summary>The positions where an <c>assert</c> tests a nonempty tuple.</summary>
     public List<Span> AssertedTuples { get; } = [];
@@ -114,19 +105,9 @@ internal sealed class NameTable(Scope module, Guards guards)
     /// <param name="errors">Receives the errors.</param>
     /// <param name="isOfLibrary">Whether the module is part of the library.</param>
     /// <param name="sharesGlobals">Whether other code binds its variables too, as in a REPL or a query.</param>
-    /// <param name="isCell">See <see cref="IsCell"/>.</param>
-    public static NameTable Build(
-        Module module,
-        ErrorList errors,
-        bool isOfLibrary = false,
-        bool sharesGlobals = false,
-        bool isCell = false
-    )
+    public static NameTable Build(Module module, ErrorList errors, bool isOfLibrary = false, bool sharesGlobals = false)
     {
-        var table = new NameTable(new Scope(ScopeKind.Module, "<module>", null, null), new Guards(errors.Source))
-        {
-            IsCell = isCell,
-        };
+        var table = new NameTable(new Scope(ScopeKind.Module, "<module>", null, null), new Guards(errors.Source));
         new NameCollector(table, errors, isOfLibrary).Collect(module);
         if (!sharesGlobals && errors.Count == 0)
             InlineGenerators.Apply(table);

@@ -26,9 +26,3 @@ internal sealed record FunctionDescription(
 /// </param>
 /// <param name="IsRequired">Whether it has no default value.</param>
 internal sealed record ParameterDescription(string Name, string? JsonType, bool IsRequired);
-
-/// <summary>The JSON Schemas (draft 2020-12) of a function, in UTF-8. Each has its classes as <c>$defs</c>.</summary>
-/// <param name="Function">The function's name.</param>
-/// <param name="Arguments">The schema of an object that holds the arguments by name.</param>
-/// <param name="Result">The schema of the result.</param>
-internal sealed record FunctionSchemas(string Function, ReadOnlyMemory<byte> Arguments, ReadOnlyMemory<byte> Result);

@@ -58,10 +58,6 @@ internal sealed class HostCallBroker(
     /// <summary>The request of the latest host call that has blocked the program.</summary>
     public HostCallRequest? Request { get; private set; }
 
-    /// <summary>Null unless the program is a notebook.</summary>
-    public CellLog? Cells { get; } =
-        Names.IsNotebook(context.Id.Name) ? new CellLog(snapshot.Notebook ?? new(), inbox, log.Clock) : null;
-
     public EventGate Events { get; } = new(context, log.Clock, gate, inbox, snapshot.Events);
 
     public Ending Ending { get; } = new(log.Clock, snapshot);
@@ -116,7 +112,6 @@ internal sealed class HostCallBroker(
             Events.NoteSleep(machine, length);
         HostResultData? result = request switch
         {
-            _ when Cells?.Admit(machine, request) is { } denial => denial,
             HostCallRequest.Invalid invalid => invalid.Error,
             HostCallRequest.Me or HostCallRequest.Info or HostCallRequest.ListTimers => ResultWithoutEffect(request),
             HostCallRequest.Sleep sleep => Block(machine, sleep, new() { Deadline = log.Clock.After(sleep.Duration) }),
@@ -133,8 +128,6 @@ internal sealed class HostCallBroker(
             HostCallRequest.End end when context.IsService && end.Program == _id.Name => EndSelf(machine, end),
             _ => Block(machine, request, new PendingHostCall()),
         };
-        if (result is { Value: null })
-            Cells?.Withdraw(machine);
         if (result is not null)
             machine.Calls!.CompleteHostCall(result);
         return true;
@@ -389,7 +382,6 @@ internal sealed class HostCallBroker(
         Guid failedStep = result.Type.Length > 0 ? CauseOfPending(machine) : Guid.Empty;
         long numbersUsed = Pending.NumbersUsed;
         Cancel();
-        Cells?.Complete(machine, result);
         log.Observer?.HostCallCompleted(result);
         log.Step([], machine.Fuel);
         machine.EndWait(context.Template.ProgramKind);
@@ -482,7 +474,6 @@ internal sealed class HostCallBroker(
         Chains.Save(snapshot);
         Ending.Save(snapshot);
         Events.Save(snapshot);
-        Cells?.Save(snapshot);
         snapshot.Pending = Pending;
         snapshot.CancelledTimers.AddRange(_cancelledTimers);
     }
@@ -525,9 +516,6 @@ internal sealed class HostCallBroker(
                 return Validate(call.Program, call.Function)
                     ?? (waiter.IsMain ? FindSelfCall(call.Program) : null)
                     ?? Start(Chains.OfAwaitedCall(machine, waiter));
-            // A cell that was computing when it was cancelled must not start a tool before it next waits.
-            case LoopRequest.StartFunction when inbox.DeadlineOf(inbox.RunningCall(machine)) is not null:
-                return HostResultData.Cancelled;
             case LoopRequest.StartFunction:
                 return Start(chain: []);
             case LoopRequest.Cancel cancel:

@@ -45,8 +45,6 @@ internal sealed class Inbox
             Occurrences.Park(call);
         }
         _cancellations.AddRange(loop.Cancellations.Select(CallKey.Parse));
-        foreach (FuelDeadline deadline in loop.Deadlines)
-            EnforceCancellation(deadline);
         _tasksStarted = loop.TasksStarted;
     }
 
@@ -70,9 +68,6 @@ internal sealed class Inbox
 
         /// <summary>Whether this activation has written its watch.</summary>
         public bool IsWatched { get; set; }
-
-        /// <remarks>It is not in the call, which may still be in a record that is not serialized.</remarks>
-        public FuelDeadline? Deadline { get; set; }
     }
 
     /// <summary>
@@ -283,12 +278,6 @@ internal sealed class Inbox
             _cancellations.Add(key);
     }
 
-    public void EnforceCancellation(FuelDeadline deadline) =>
-        _pending.GetValueOrDefault(CallKey.Parse(deadline.Key))?.Deadline = deadline;
-
-    /// <summary>Returns the deadline of a call whose cancellation is enforced; otherwise null.</summary>
-    public FuelDeadline? DeadlineOf(Call? call) => call is null ? null : _pending.GetValueOrDefault(call.Key)?.Deadline;
-
     public bool IsCancellationRequested(Call? call) =>
         _cancellations.Count > 0 && call is not null && _cancellations.Contains(call.Key);
 
@@ -417,13 +406,11 @@ internal sealed class Inbox
         snapshot.Queue.AddRange(_queue);
         snapshot.Parked.AddRange(Occurrences.Parked);
         snapshot.Senders.AddRange(Deduplication.Save());
-        FuelDeadline[] deadlines = [.. _queue.Select(DeadlineOf).OfType<FuelDeadline>()];
-        if (_tasksStarted == 0 && _cancellations.Count == 0 && deadlines.Length == 0)
+        if (_tasksStarted == 0 && _cancellations.Count == 0)
             return;
         LoopState loop = snapshot.Loop ??= new LoopState();
         loop.Tasks.Add(_tasks);
         loop.Cancellations.AddRange(_cancellations.Select(key => key.ToString()));
-        loop.Deadlines.AddRange(deadlines);
         loop.TasksStarted = _tasksStarted;
     }
 

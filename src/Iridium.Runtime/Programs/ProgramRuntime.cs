@@ -582,7 +582,6 @@ internal sealed class ProgramRuntime
         + _input.Bytes
         + Host.Schedule.Bytes
         + Host.Operations.Bytes
-        + (Host.Cells?.Bytes ?? 0)
         + (long)TaskBytes * (Inbox.TaskCount + Host.Operations.Count);
 
     /// <summary>Takes everything that has to be stored. Only one commit may be in flight.</summary>
@@ -833,13 +832,9 @@ internal sealed class ProgramRuntime
                 break;
             case { OperationCompleted: { } result }:
                 Host.Operations.Complete(result);
-                Host.Cells?.Complete(Current, result);
                 break;
             case { HasCancellationRequested: true }:
                 Inbox.RequestCancellation(CallKey.Parse(record.CancellationRequested));
-                break;
-            case { CancellationEnforced: { } deadline }:
-                Inbox.EnforceCancellation(deadline);
                 break;
             case { HasOccurrenceSkipped: true }:
                 Host.TakeDue(record.OccurrenceSkipped);

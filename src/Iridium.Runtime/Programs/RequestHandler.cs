@@ -307,10 +307,7 @@ internal sealed class RequestHandler(
         if (inbox.FindPending(key) is null)
             return (inbox.FindResult(key) ?? delivery.Stored)?.ToResponse() ?? NotFound();
         if (!get.Waits)
-        {
-            CallKey? first = inbox.First?.Key;
-            return new Accepted { BlockedBy = first == key ? null : first?.IdempotencyKey };
-        }
+            return new Accepted();
         if (delivery.Request.Sender == key.Sender)
             inbox.Watch(key);
         inbox.Await(key, delivery);

@@ -90,7 +90,6 @@ internal static class RestoreMerge
         foreach (long task in loop.Tasks.Keys.ToArray())
             loop.Tasks[task] = Detach(loop.Tasks[task], key: $"restored-{past.Causation.Salt}-{task}");
         loop.Cancellations.Clear();
-        loop.Deadlines.Clear();
         // The other calls are made again, but one that had been cancelled must not run.
         foreach (Operation cancelled in loop.Operations.Where(operation => operation.Cancellation != 0))
             loop.Results.Add(

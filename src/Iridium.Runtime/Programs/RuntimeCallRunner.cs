@@ -20,13 +20,7 @@ internal sealed class RuntimeCallRunner(
     ProgramSnapshot snapshot
 ) : ILoopHost<CallResult>
 {
-    /// <summary>What a cancelled cell may still compute: enough for its handlers and its traceback.</summary>
-    private const long CleanUpFuel = 5_000_000;
-
     private readonly int _restoredStreak = snapshot.Loop?.Streak ?? 0;
-
-    /// <summary>A cell that ignored its cancellation would block its notebook, and keep calling tools.</summary>
-    private readonly bool _enforcesCancellation = Names.IsNotebook(context.Id.Name);
 
     private Call? _inheritedFirst;
     private long? _cautionBarrier;
@@ -68,12 +62,7 @@ internal sealed class RuntimeCallRunner(
             : log.Clock.TimerTime;
 
     /// <summary>Whether there is something to begin apart from a queued call.</summary>
-    public bool CanStep(ProgramLoop loop) =>
-        inbox.Occurrences.CanRelease || HasLeftovers(loop) || (loop.Exists && HasStep(loop));
-
-    /// <summary>Whether a cell has left tasks, callbacks or host calls behind. No record changes it.</summary>
-    private bool HasLeftovers(ProgramLoop loop) =>
-        host.Cells is not null && (HasChoice(loop) || host.Operations.Count > 0 || inbox.TaskCount > 0);
+    public bool CanStep(ProgramLoop loop) => inbox.Occurrences.CanRelease || (loop.Exists && HasStep(loop));
 
     private bool HasStep(ProgramLoop loop) =>
         loop.IsBusy
@@ -165,40 +154,9 @@ internal sealed class RuntimeCallRunner(
     /// <returns>The response to the request.</returns>
     public IResponse RequestCancel(Call call)
     {
-        // A second request would give the call more time, and would hide that the first has been delivered.
-        if (inbox.DeadlineOf(call) is not null)
-            return new Accepted();
         log.Record(new JournalRecord { CancellationRequested = call.Key.ToString() });
         inbox.RequestCancellation(call.Key);
-        if (_enforcesCancellation)
-        {
-            // A replay can apply the record earlier, so the deadline is a position and not an amount.
-            var deadline = new FuelDeadline { Key = call.Key.ToString(), Position = machine().Fuel + CleanUpFuel };
-            log.Record(new JournalRecord { CancellationEnforced = deadline });
-            inbox.EnforceCancellation(deadline);
-        }
         return new Accepted();
-    }
-
-    /// <summary>Returns the fuel after which the running call or step is aborted.</summary>
-    public long FuelLeft(RuntimeMachine current) =>
-        DeadlineOfRunningCall(current) is { } deadline
-            ? Math.Min(current.CallFuelLeft, deadline.Position - current.Fuel)
-            : current.CallFuelLeft;
-
-    /// <summary>Aborts a call that has had its enforced cancellation, and now waits or calls the host again.</summary>
-    /// <returns>Its result; null if it may continue.</returns>
-    public CallResult? AbortIfCancelled(RuntimeMachine current, HostCallRequest request)
-    {
-        bool continues =
-            request
-            is HostCallRequest.HostFunction
-                or HostCallRequest.Sleep
-                or LoopRequest.StartFunction
-                or LoopRequest.Wait { Timeout: not { Ticks: 0 } };
-        bool hasBeenCancelled =
-            DeadlineOfRunningCall(current) is not null && !inbox.IsCancellationRequested(inbox.First);
-        return continues && hasBeenCancelled ? TryFinish(current, fuelLeft: 0, isCancelled: true) : null;
     }
 
     /// <summary>Returns a time before the start of a call; null if it has none.</summary>
@@ -279,8 +237,6 @@ internal sealed class RuntimeCallRunner(
         _cautionBarrier = null;
         ProgramLoop loop = current.Loop;
         inbox.ReleaseParked();
-        if (HasLeftovers(loop))
-            return TryDropLeftovers(current);
         if (HasChoice(loop))
         {
             if (!log.TrySynchronize())
@@ -302,7 +258,6 @@ internal sealed class RuntimeCallRunner(
         else
         {
             log.Observer?.CallStarted(call);
-            host.Cells?.Begin(call);
             host.Causation.BeginCall(current, call);
             host.Events.Begin(call);
             CallResult? rejected = host.Events.Refuse(call) ?? current.Begin(call, context);
@@ -314,20 +269,15 @@ internal sealed class RuntimeCallRunner(
 
     /// <summary>Checks the running top-level code, call or step after a slice or a reply.</summary>
     /// <returns>Its result; null if it is still running.</returns>
-    public CallResult? TryFinish(RuntimeMachine current) =>
-        TryFinish(current, FuelLeft(current), isCancelled: DeadlineOfRunningCall(current) is not null);
-
-    private CallResult? TryFinish(RuntimeMachine current, long fuelLeft, bool isCancelled)
+    public CallResult? TryFinish(RuntimeMachine current)
     {
-        switch (Driver.Continue(fuelLeft, current.Function is null, out PythonException? failure))
+        switch (Driver.Continue(current.CallFuelLeft, current.Function is null, out PythonException? failure))
         {
             case TurnState.ReturnedCoroutine:
                 current.Begin(LoopStep.Adopt, inbox.StartTask());
                 return TryFinish(current);
             case TurnState.Completed:
                 return current.Complete();
-            case TurnState.Failed when isCancelled && failure is LimitException aborted:
-                return EndCancelled(current, aborted);
             case TurnState.Failed:
                 return current.Failed(failure!);
             default:
@@ -428,37 +378,6 @@ internal sealed class RuntimeCallRunner(
 
     void ILoopHost<CallResult>.Report(CallResult failure, bool isOfLoop) =>
         FailTask(isOfLoop ? "asyncio" : machine().Function!, failure);
-
-    private FuelDeadline? DeadlineOfRunningCall(RuntimeMachine current) =>
-        _enforcesCancellation && current.IsInPlainCall ? inbox.DeadlineOf(inbox.First) : null;
-
-    /// <summary>Ends a cell's work with the cell, without running any more of its code.</summary>
-    /// <returns>False if a replay must first apply the results that had arrived by then.</returns>
-    private bool TryDropLeftovers(RuntimeMachine current)
-    {
-        if (!log.TrySynchronize())
-            return false;
-        current.Calls!.DropTasks();
-        const string Message = "RuntimeError: A cell has damaged the notebook's own code. Delete the notebook.";
-        ((ILoopHost<CallResult>)this).FailAllCalls(CallResult.Failed(FailureKind.Raised, Message, "RuntimeError"));
-        return true;
-    }
-
-    /// <summary>Ends a cell that was aborted after its cancellation.</summary>
-    private CallResult EndCancelled(RuntimeMachine current, LimitException aborted)
-    {
-        const string Message =
-            $"{CallResult.Cancelled}: The cell was cancelled and did not end, so it was aborted with its tasks. "
-            + "Its latest changes of variables may have been undone.";
-        current.Failed(aborted);
-        current.Calls!.DropTasks();
-        host.Operations.Undo(0);
-        // An earlier activation may have printed more before it failed.
-        if (log.IsLive)
-            output.SkipStored();
-        RequireSnapshot();
-        return CallResult.Failed(FailureKind.Raised, Message, CallResult.Cancelled);
-    }
 
     private void FailTask(string function, CallResult result)
     {
@@ -570,7 +489,6 @@ internal sealed class RuntimeCallRunner(
         if (result.Failure != 0 && ArrivalOf(call) is { } arrival && !(FailedSince < arrival))
             FailedSince = arrival;
         Calls++;
-        host.Cells?.End(call, result);
         host.Causation.EndCall(call);
         inbox.Complete(call, result, log.Clock.Now.ToUnixTimeMilliseconds());
     }

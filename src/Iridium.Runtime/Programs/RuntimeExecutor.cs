@@ -248,8 +248,7 @@ internal sealed class RuntimeExecutor
             current.Machine.EndAtFuelLimit();
             return true;
         }
-        long slice =
-            Kind == ProgramKind.Service || isBoundedOneShot ? Math.Clamp(Service.FuelLeft(current), 1, fuel) : fuel;
+        long slice = Kind == ProgramKind.Service || isBoundedOneShot ? Math.Clamp(current.CallFuelLeft, 1, fuel) : fuel;
         fuel -= Math.Max(1, engine.Run(current.Machine, slice, _output.Printed).FuelUsed);
         if (_output.Printed.Count > 0)
             _output.LiveTraceParent =
@@ -552,17 +551,13 @@ internal sealed class RuntimeExecutor
             case HostRequestKind.Function:
                 _output.Flush(_log.Clock.Now);
                 HostCallRequest call = current.Calls!.ReadHostCall(Limits.PayloadBytes);
-                bool endsTask = call is LoopRequest.Returned or LoopRequest.Failed;
-                CallResult? aborted = endsTask
-                    ? Service.AbortIfOutOfMemory(current, call)
-                    : Service.AbortIfCancelled(current, call);
-                if (aborted is not null)
+                if (call is not (LoopRequest.Returned or LoopRequest.Failed))
+                    return _host.TryStart(current, call);
+                if (Service.AbortIfOutOfMemory(current, call) is { } aborted)
                 {
                     Finish(current, aborted, ref fuel);
                     return true;
                 }
-                if (!endsTask)
-                    return _host.TryStart(current, call);
                 Service.EndTask(current, call);
                 current.Calls.CompleteHostCall(HostResultData.None);
                 return true;

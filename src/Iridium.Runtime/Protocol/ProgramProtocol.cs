@@ -339,10 +339,6 @@ internal sealed record Inspect(int TraceInstructions) : IRequest
 /// <summary>The reply is <see cref="Variables"/>.</summary>
 internal sealed record ReadVariables(VariableQuery Query) : IRequest;
 
-/// <summary>Reads a notebook's cells. The reply is <see cref="Returned"/>, with a NotebookState.</summary>
-/// <param name="Key">The idempotency key of the only cell to return; null for all.</param>
-internal sealed record ReadCells(string? Key) : IRequest;
-
 /// <summary>Ends a program, by default at once. The reply is <see cref="Done"/>, or how it had ended before.</summary>
 internal sealed record Terminate : IRequest
 {
@@ -383,12 +379,6 @@ internal sealed record Accepted : IResponse
 {
     /// <summary>Whether the store has a watch that wakes the <see cref="Invoke.Caller"/> when the call ends.</summary>
     public bool WakesCaller { get; init; }
-
-    /// <summary>
-    /// For a <see cref="GetResult"/> that does not wait: the idempotency key of the first call in the queue, if that is
-    /// another call and has one.
-    /// </summary>
-    public string? BlockedBy { get; init; }
 }
 
 internal sealed record Done : IResponse;

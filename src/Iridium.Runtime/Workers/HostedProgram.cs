@@ -305,8 +305,6 @@ internal sealed class HostedProgram
                 return ProgramInspector.Inspect(_runtime, inspect.TraceInstructions, now);
             case ReadVariables read when _runtime.Execution.Current is { } current:
                 return new Variables(VariableReader.Read(current.Machine, 0, read.Query));
-            case ReadCells read when _runtime.Host.Cells is { } cells:
-                return new Returned(cells.Read(read.Key));
             case PromptRequest prompt when Context.Template.ProgramKind == ProgramKind.Interactive:
                 _prompt ??= new PromptHandler(_runtime, Guid.NewGuid());
                 return _prompt.Handle(prompt);

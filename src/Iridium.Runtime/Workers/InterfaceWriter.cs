@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -9,16 +8,13 @@ namespace Iridium.Runtime.Workers;
 
 /// <summary>Describes a program's functions in forms that the node can pass on without knowing their hints.</summary>
 /// <remarks>
-/// Inherited fields and aliases let a source of 40 KB stand for tens of megabytes of schemas, so schemas have a budget.
+/// Inherited fields and aliases let a source of 40 KB stand for tens of megabytes of schemas, so their size is limited.
 /// </remarks>
 internal sealed class InterfaceWriter(PythonInterface code)
 {
     private const string Components = "#/components/schemas/";
 
     private const string Placeholder = "$function";
-
-    /// <summary>The schemas of tools go into a model's context, which could not take more.</summary>
-    private const int MaxSchemaBytes = 1 << 20;
 
     /// <summary>The node holds a document whole while it sends it.</summary>
     private const int MaxDocumentBytes = 4 << 20;
@@ -33,23 +29,6 @@ internal sealed class InterfaceWriter(PythonInterface code)
     private long _bytes;
 
     public DeploymentInterface Describe() => new(code.Documentation, [.. code.Functions.Select(Describe)]);
-
-    /// <summary>Returns the schemas of the first functions, as far as the budget reaches.</summary>
-    public ImmutableArray<FunctionSchemas> WriteSchemas()
-    {
-        JsonObject classes = code.Schemas.WriteClasses();
-        List<FunctionSchemas> schemas = [];
-        foreach (FunctionSignature function in code.Functions)
-        {
-            if (
-                WriteAlone(code.Schemas.WriteArguments(function), classes) is not { } arguments
-                || WriteAlone(code.Schemas.Write(function.Result), classes) is not { } result
-            )
-                break;
-            schemas.Add(new FunctionSchemas(function.Name, arguments, result));
-        }
-        return [.. schemas];
-    }
 
     /// <summary>Repeats each path of a template for each function.</summary>
     /// <exception cref="RequestRejectedException">The document would be too large.</exception>
@@ -153,59 +132,14 @@ internal sealed class InterfaceWriter(PythonInterface code)
     private static JsonObject ContentOf(JsonObject schema) =>
         new() { ["application/json"] = new JsonObject { ["schema"] = schema } };
 
-    /// <summary>Makes a schema refer to its own <c>$defs</c>, and notes the classes that it needs there.</summary>
-    private static void Redirect(JsonNode? node, Queue<string> needed)
+    private JsonNode Admit(JsonNode part)
     {
-        if (node is JsonArray items)
-        {
-            foreach (JsonNode? item in items)
-                Redirect(item, needed);
-        }
-        if (node is not JsonObject schema)
-            return;
-        string? target = schema["$ref"] is JsonValue reference ? reference.ToString() : null;
-        if (target is not null && target.StartsWith(Components, StringComparison.Ordinal))
-        {
-            needed.Enqueue(target[Components.Length..]);
-            schema["$ref"] = $"#/$defs/{target[Components.Length..]}";
-        }
-        foreach ((_, JsonNode? child) in schema)
-            Redirect(child, needed);
-    }
-
-    /// <returns>Null if the budget does not suffice.</returns>
-    private byte[]? WriteAlone(JsonObject schema, JsonObject classes)
-    {
-        var needed = new Queue<string>();
-        Redirect(schema, needed);
-        if (!TrySpend(schema, MaxSchemaBytes))
-            return null;
-        JsonObject definitions = [];
-        while (needed.TryDequeue(out string? name))
-        {
-            if (definitions.ContainsKey(name) || classes[name]?.DeepClone() is not { } definition)
-                continue;
-            if (!TrySpend(definition, MaxSchemaBytes))
-                return null;
-            Redirect(definition, needed);
-            definitions[name] = definition;
-        }
-        if (definitions.Count > 0)
-            schema["$defs"] = definitions;
-        return JsonSerializer.SerializeToUtf8Bytes(schema, Format);
-    }
-
-    private JsonNode Admit(JsonNode part) =>
-        TrySpend(part, MaxDocumentBytes)
+        _bytes += JsonSerializer.SerializeToUtf8Bytes(part, Format).Length;
+        return _bytes <= MaxDocumentBytes
             ? part
             : throw new RequestRejectedException(
                 $"The OpenAPI document would be larger than {MaxDocumentBytes:N0} bytes. "
                     + "Start the names of internal functions with an underscore."
             );
-
-    private bool TrySpend(JsonNode part, int budget)
-    {
-        _bytes += JsonSerializer.SerializeToUtf8Bytes(part, Format).Length;
-        return _bytes <= budget;
     }
 }

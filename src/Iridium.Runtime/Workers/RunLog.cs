@@ -128,8 +128,7 @@ internal sealed class RunLog(ProgramRuntime runtime)
     {
         long key = ProgramRun.KeyOf(call);
         (long outputStart, bool isListed) = _started.GetValueOrDefault(key, (_restoredOutputEnd, true));
-        // A notebook has its own record of its cells.
-        if (!(isListed || hasFailed) || !runtime.Journal.IsAtEnd || runtime.Host.Cells is not null)
+        if (!(isListed || hasFailed) || !runtime.Journal.IsAtEnd)
             return null;
         if (!_changed.TryGetValue(key, out ProgramRun? run))
             _changed[key] = run = Describe(runtime, call, outputStart);

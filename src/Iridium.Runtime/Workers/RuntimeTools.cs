@@ -43,7 +43,6 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
             FindUndefinedNames find => FindUndefinedNames(find),
             CompareMeanings compare => CompareMeanings(compare),
             ReadInterface read => new InterfaceRead(WriterOf(read.Image).Describe()),
-            WriteSchemas write => new SchemasWritten(WriterOf(write.Image).WriteSchemas()),
             WriteOpenApi write => new OpenApiWritten(WriterOf(write.Image).WriteOpenApi(write.Template)),
             BindArguments bind => CallBinder.Bind(
                 images,

@@ -149,11 +149,6 @@ internal sealed record ReadInterface(Blob Image) : WorkerRequest;
 
 internal sealed record InterfaceRead(DeploymentInterface Interface) : WorkerResponse;
 
-/// <summary>Writes the schemas of an image's functions. The answer is <see cref="SchemasWritten"/>.</summary>
-internal sealed record WriteSchemas(Blob Image) : WorkerRequest;
-
-internal sealed record SchemasWritten(ImmutableArray<FunctionSchemas> Schemas) : WorkerResponse;
-
 /// <summary>Fills an OpenAPI document with an image's functions. The answer is <see cref="OpenApiWritten"/>.</summary>
 internal sealed record WriteOpenApi(Blob Image, string Template) : WorkerRequest;
 

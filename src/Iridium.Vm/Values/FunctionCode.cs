@@ -96,8 +96,8 @@ internal sealed record FunctionCode
     /// <summary>Whether the function comes from <c>compile</c>, and so belongs to no module.</summary>
     public bool FindsGlobalsByName => Unit is { IsModule: false };
 
-    /// <summary>Whether it is a module's top-level code. That of a notebook's cell can be a coroutine too.</summary>
-    internal bool IsTopLevel => (Kind & ~FunctionKind.Coroutine) == FunctionKind.Module;
+    /// <summary>Whether it is a module's top-level code.</summary>
+    internal bool IsTopLevel => Kind == FunctionKind.Module;
 
     public bool IsGenerator => (Kind & FunctionKind.Generator) != 0;
 

@@ -56,7 +56,7 @@ app.MapIridiumApi("/iridium")
 // begin-snippet: helpdesk-console
 var console = new IridiumDashboardOptions
 {
-    Pages = DashboardPages.All & ~(DashboardPages.Notebooks | DashboardPages.Pending | DashboardPages.Usage),
+    Pages = DashboardPages.All & ~(DashboardPages.Pending | DashboardPages.Usage),
     FrameOrigins = [IridiumDashboardOptions.OwnOrigin], // or "https://app.example.com"
     ProductName = "Automations",
 };

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text.Json;
 using Iridium.Actors.Tests.Archives;
 using Iridium.Palladium;
 using Microsoft.Extensions.DependencyInjection;
@@ -138,6 +139,34 @@ public sealed class PendingCallTests : IDisposable, IPendingCallSubscriber
 
         Assert.Equal("Pay 500", pending.Description);
         Assert.Equal("HostRejected: host.pay() was rejected", await ResultAsync(call));
+    }
+
+    [Fact]
+    public async Task An_approval_has_only_arguments_that_can_be_shown_and_escapes_invisible_characters()
+    {
+        const string Disguised = "\u202Ea\u200Bd\uFE0Fa\U000E0041 größe";
+        const string Shown = @"""\u202Ea\u200Bd\uFE0Fa\uDB40\uDC41 größe""";
+        await DeployAsync();
+        string deep = new string('[', 60) + new string(']', 60);
+
+        foreach (string to in (string[])[@"""\ud800""", deep, "1e999999", "1e-99999999999"])
+            Assert.Contains("show() was not called", await Shop.Call<string>("blocking", "show", $"{{\"to\": {to}}}"));
+        (CallId call, PendingCall pending) = await SendAsync("blocking", "wire", Disguised);
+
+        Assert.Equal($"{{\"to\":{Shown}}}", pending.Arguments.GetRawText());
+        Assert.Equal($"host.wire(to={Shown})", pending.Description);
+        await Pending.CompleteAsync(pending.Id);
+        Assert.Equal(Disguised, await ResultAsync(call));
+    }
+
+    [Fact]
+    public async Task Nobody_is_asked_to_approve_a_call_that_could_not_run_again()
+    {
+        await DeployAsync();
+
+        Assert.Contains("asked for an approval after it had started", await Shop.Call<string>("blocking", "hasty"));
+
+        Assert.Empty(_notified);
     }
 
     [Theory, InlineData("blocking"), InlineData("awaited")]
@@ -424,6 +453,11 @@ public sealed class PendingCallTests : IDisposable, IPendingCallSubscriber
                 host.Add("refund", Refund, new HostFunctionOptions { RequiresApproval = true, IsAtMostOnce = true })
                     .Add("mail", MailAsync, new HostFunctionOptions { IsAtMostOnce = true })
                     .Add("pay", PayAsync)
+                    .Add("wire", (JsonElement to) => $"{to}", new HostFunctionOptions { RequiresApproval = true })
+                    .Add("show", (string json, HostCallContext call) =>
+                        call.RequireApprovalAsync(new() { Arguments = JsonElement.Parse(json) })
+                    )
+                    .Add("hasty", (HostCallContext call) => call.RequireApprovalAsync(), new() { IsAtMostOnce = true })
                     .Add("sign", SignAsync)
             );
         });

@@ -88,7 +88,6 @@ public sealed class IridiumOptionsTests
                     "iridium.limits",
                     "iridium.store",
                     "iridium.modules",
-                    "iridium.notebooks",
                     "iridium.secrets",
                 ]
         )

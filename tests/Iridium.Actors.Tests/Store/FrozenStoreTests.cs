@@ -1,9 +1,7 @@
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Runtime.CompilerServices;
-using System.Text.Json;
 using Microsoft.Data.Sqlite;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Iridium.Actors.Tests.Store;
 
@@ -38,7 +36,6 @@ public sealed class FrozenStoreTests : IDisposable
         await using TestNode node = await StartAsync(location);
         await UpgradeAndFinishAsync(node);
         await DeliverAsync(node);
-        await ApproveAsync(node);
         Assert.Equal(1, (await node.Tenants.RotateSecretsAsync()).Rotated);
     }
 
@@ -51,17 +48,13 @@ public sealed class FrozenStoreTests : IDisposable
         await node.Client.ResumeImportedAsync();
         await UpgradeAndFinishAsync(node);
         await DeliverAsync(node);
-        await ApproveAsync(node);
     }
 
     /// <remarks>The script's key is the second, so a rotation must decrypt the secret.</remarks>
     private static Task<TestNode> StartAsync(string location) =>
-        TestNode.StartAsync(
-            location,
-            configure: options =>
-                options.Secrets.Keys =
-                    $"{Convert.ToBase64String([1, .. new byte[31]])} {Convert.ToBase64String(new byte[32])}",
-            build: iridium => iridium.Services.AddSingleton<INotebookToolProvider, Refunds>()
+        TestNode.StartAsync(location, configure: options =>
+            options.Secrets.Keys =
+                $"{Convert.ToBase64String([1, .. new byte[31]])} {Convert.ToBase64String(new byte[32])}"
         );
 
     private static async Task DeliverAsync(TestNode node)
@@ -74,18 +67,6 @@ public sealed class FrozenStoreTests : IDisposable
         var succeeded = new RunQuery { Deployment = "rules", Status = RunStatus.Succeeded };
         await TestNode.Until(async () => await node.Client.ListRunsAsync(succeeded).CountAsync() == 4);
         Assert.Equal([1, 2], (await node.Client.GetProgram("rules", "ada").QueryAsync<int[]>("seen")).AsEnumerable());
-    }
-
-    private static async Task ApproveAsync(TestNode node)
-    {
-        const string Code = """print(first, refund(order="B"))""";
-        INotebook desk = node.Client.Notebooks.Get("desk");
-        var options = new CellOptions { IdempotencyKey = "second" };
-        await node.Client.PendingCalls.CompleteAsync((await desk.RunAsync(Code, options)).Pending.Single().Id);
-
-        CellResult result = await desk.RunAsync(Code, options with { WaitsForApprovals = true });
-
-        Assert.Equal("refunded A now refunded B\n", result.Output);
     }
 
     private static async Task UpgradeAndFinishAsync(TestNode node)
@@ -116,20 +97,4 @@ public sealed class FrozenStoreTests : IDisposable
 
     private static string Sources([CallerFilePath] string caller = "") =>
         Path.Combine(Path.GetDirectoryName(caller)!, "../../fixtures/FrozenStores");
-
-    private sealed class Refunds : INotebookToolProvider
-    {
-        private static readonly NotebookTool Refund = new("refund", (arguments, _, _) =>
-            Task.FromResult(JsonSerializer.SerializeToElement($"now refunded {arguments.GetProperty("order")}"))
-        )
-        {
-            ParameterSchema = JsonElement.Parse("""{"type":"object","properties":{"order":{"type":"string"}}}"""),
-            RequiresApproval = true,
-        };
-
-        public ValueTask<IEnumerable<NotebookTool>> GetToolsAsync(
-            NotebookContext notebook,
-            CancellationToken cancellationToken
-        ) => new([Refund]);
-    }
 }

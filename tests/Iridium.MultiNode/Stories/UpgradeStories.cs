@@ -1,8 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
-using System.Runtime.CompilerServices;
-using System.Text.Json;
 using Iridium.Actors;
 using Iridium.MultiNode.Processes;
 using Xunit.Abstractions;
@@ -22,15 +20,16 @@ public sealed class UpgradeStories(ITestOutputHelper output) : StoreStories(outp
 
     /// <summary>Each instance waits, with a schedule and a suspended coroutine, until the story ends.</summary>
     private const string Order = """
-        import asyncio, time
+        import asyncio, kv, time
         from iridium import schedule
         released = asyncio.Event()
         ticks = []
 
         async def place(number):
             schedule(_tick, every=2)
+            kv.set(f"order-{number}", number)
             await asyncio.wait_for(released.wait(), timeout=3600)
-            return number
+            return kv.get(f"order-{number}")
 
         def _tick():
             ticks.append(time.time())
@@ -61,7 +60,6 @@ public sealed class UpgradeStories(ITestOutputHelper output) : StoreStories(outp
 
     private readonly (NodeProcess Process, NodeApi Api)[] _nodes = new (NodeProcess, NodeApi)[3];
     private readonly ConcurrentDictionary<string, (double Seconds, string Story)> _longestPauses = [];
-    private readonly Queue<int> _unapproved = [];
     private volatile string _phase = "";
     private volatile string _step = "";
     private readonly int[] _published = new int[Clients];
@@ -70,8 +68,7 @@ public sealed class UpgradeStories(ITestOutputHelper output) : StoreStories(outp
 
     private protected override string PassivateAfter => "5s";
 
-    private protected override string Settings =>
-        $$"""mcpServers.refunds { command = "{{RefundsServer()}}", args = ["{{PathOf("refunds")}}"], requireApproval = true }""";
+    private protected override string Settings => "iridium.modules.kv = on";
 
     private NodeApi Api => _nodes[0].Api;
 
@@ -111,15 +108,11 @@ public sealed class UpgradeStories(ITestOutputHelper output) : StoreStories(outp
         Assert.Equal(2, await Api.Call<int>("late", "add", 1));
         await AssertNoneIsQuarantined();
         Output.WriteLine(
-            $"{_transfers} transfers, {_published.Sum()} events, {_orders} waiting orders "
-                + $"and {_orders} approvals each ran once."
+            $"{_transfers} transfers, {_published.Sum()} events and {_orders} waiting orders each ran once."
         );
         foreach ((string phase, var pause) in _longestPauses.Where(one => one.Key != "").OrderBy(one => one.Key))
             Output.WriteLine($"The longest pause of a call, {phase}: {pause.Seconds:0.00} s ({pause.Story})");
     }
-
-    private static string RefundsServer([CallerFilePath] string caller = "") =>
-        Path.Combine(Path.GetDirectoryName(caller)!, "../../fixtures/McpClients/refunds-server");
 
     private async Task RollThreeTimes(TaskCompletionSource subscribed)
     {
@@ -149,8 +142,6 @@ public sealed class UpgradeStories(ITestOutputHelper output) : StoreStories(outp
             await _nodes[node].Process.Send("TERM");
             Assert.Equal(0, await _nodes[node].Process.Exits());
             await StartAs(node, to);
-            if (_unapproved.Count > 2)
-                await Approve(_unapproved.Dequeue());
             if (node == 1)
                 await CrashLastNode(phase, from);
             await AssertNoneIsQuarantined();
@@ -181,39 +172,15 @@ public sealed class UpgradeStories(ITestOutputHelper output) : StoreStories(outp
     private async Task AssertNoneIsQuarantined() =>
         Assert.Equal(0, await Server.ScalarAsync("SELECT COUNT(*) FROM iridium_program WHERE status = 'faulted'"));
 
-    /// <summary>Starts a workflow that waits, and a host call that waits for its approval.</summary>
+    /// <summary>Starts a workflow that makes a host call, waits, and makes another.</summary>
     private async Task OpenOrder(NodeApi api)
     {
         int number = _orders++;
         await api.Retry(HttpMethod.Post, $"send/order/{number}/place", (int[])[number], "place");
-        Assert.Single((await RunRefund(api, number, waits: false)).GetProperty("pending").EnumerateArray());
-        _unapproved.Enqueue(number);
     }
-
-    private async Task Approve(int number)
-    {
-        JsonElement pending = (await RunRefund(Api, number, waits: false)).GetProperty("pending")[0];
-        await Api.Retry(HttpMethod.Post, $"pending/{pending.GetProperty("id")}/complete", new { });
-        JsonElement cell = await RunRefund(Api, number, waits: true);
-        Assert.Equal($"refunded {number}\n", cell.GetProperty("output").GetString());
-    }
-
-    private static Task<JsonElement> RunRefund(NodeApi api, int number, bool waits) =>
-        api.Retry(
-            HttpMethod.Post,
-            $"notebooks/desk-{number}/cells?timeout=50s&waitForApprovals={(waits ? "true" : "false")}",
-            new { code = $"print(refund(order='{number}'))" },
-            "refund"
-        );
 
     private async Task FinishOrders()
     {
-        while (_unapproved.TryDequeue(out int number))
-            await Approve(number);
-        Assert.Equal(
-            Enumerable.Range(0, _orders),
-            (await System.IO.File.ReadAllLinesAsync(PathOf("refunds"))).Select(int.Parse)
-        );
         for (int number = 0; number < _orders; number++)
         {
             string order = $"order/{number}";

@@ -6,7 +6,6 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
 using Iridium.Actors;
 using Iridium.Actors.HostModules;
-using Iridium.Mcp.Client;
 using Iridium.Node.Endpoints;
 using Iridium.Node.Operations;
 using Iridium.Palladium;
@@ -159,25 +158,6 @@ public sealed class ConnectionTests : IAsyncLifetime
 
         Assert.NotEqual(0, authority.Connections);
         Assert.Equal(0, _forbidden.Connections);
-    }
-
-    [Fact]
-    public async Task An_mcp_server_leads_nowhere_else_by_a_certificate_or_a_redirect()
-    {
-        using var untrusted = new HostileServer(_forbidden.CreateBait());
-        using var plain = new HostileServer();
-
-        await PostAsync($"{plain.Url}/to//mcp");
-        await Assert.ThrowsAsync<HttpRequestException>(() => PostAsync(untrusted.Url));
-        await Assert.ThrowsAsync<HttpRequestException>(() => PostAsync($"{plain.Url}/to/{_forbidden.Url}"));
-
-        Assert.Equal((1, 3, 0), (untrusted.Connections, plain.Connections, _forbidden.Connections));
-
-        static async Task PostAsync(string url)
-        {
-            using var client = new HttpClient(new SessionHandler(new Uri(url)));
-            (await client.PostAsJsonAsync(url, new { })).EnsureSuccessStatusCode();
-        }
     }
 
     /// <summary>Has the runtime trace every socket that the node's process connects, whichever code asks.</summary>

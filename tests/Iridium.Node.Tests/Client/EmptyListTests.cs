@@ -7,7 +7,6 @@ public sealed class EmptyListTests(Daemon node) : IClassFixture<Daemon>
     [InlineData("events")]
     [InlineData("failures")]
     [InlineData("jobs")]
-    [InlineData("notebooks")]
     [InlineData("pending")]
     [InlineData("ps")]
     [InlineData("ps --status failed")]

@@ -25,7 +25,6 @@ public sealed class DashboardAccessTests(DashboardHost host)
     [InlineData("failures")]
     [InlineData("jobs")]
     [InlineData("tenant")]
-    [InlineData("notebooks")]
     [InlineData("webhooks")]
     [InlineData("automations")]
     [InlineData("automation?name=notes")]
@@ -299,29 +298,6 @@ public sealed class DashboardAccessTests(DashboardHost host)
         Assert.Equal(HttpStatusCode.Conflict, repeated.StatusCode);
         Assert.Contains("completed by ada", await repeated.Content.ReadAsStringAsync());
         Assert.Equal(DashboardHost.Hostile.Length, await host.Acme.GetResultAsync<int>(call));
-    }
-
-    [Fact]
-    public async Task A_reader_sees_the_cells_of_a_notebook_as_text()
-    {
-        using HttpClient reader = await LogInAsync("read");
-        INotebook notebook = host.Acme.Notebooks.Get("chat");
-        var patient = new CellOptions { Timeout = Tests.Client.Daemon.Patience };
-        await notebook.RunAsync("print('<img src' + '=x>')\n1 / 0", patient);
-
-        string cells = await reader.GetStringAsync("ops/ui/notebook?name=chat");
-
-        Assert.Contains("&lt;img src=x&gt;", cells);
-        Assert.Contains("ZeroDivisionError", cells);
-        Assert.Contains("notebook?name=chat", await reader.GetStringAsync("ops/ui/notebooks"));
-        Assert.Contains(">Cells</a>", await reader.GetStringAsync("ops/ui/program?name=iridium.notebook/chat"));
-        string debug = WebUtility.HtmlDecode(
-            cells.Split('"').Single(text => text.StartsWith("debug?", StringComparison.Ordinal))
-        );
-        string debugger = await reader.GetStringAsync($"ops/ui/{debug}");
-        Assert.Contains("<h2>&lt;cell 1&gt;:1</h2>", debugger);
-        Assert.Contains("1 / 0", debugger);
-        await notebook.DeleteAsync();
     }
 
     [Fact]

@@ -108,8 +108,7 @@ public sealed class EditorTests(DashboardHost host)
         {
             string html = await (await client.GetAsync(address)).Content.ReadAsStringAsync();
             string text = Regex.Replace(html, "(?s)<textarea.*?</textarea>|<[^>]*>", " ");
-            const string Jargon =
-                @"(?i).{0,30}\b(iridium(?!\.notebook)|nodes?|cluster|shard|akka|passivat\w+|activat\w+)\b.{0,30}";
+            const string Jargon = @"(?i).{0,30}\b(iridium|nodes?|cluster|shard|akka|passivat\w+|activat\w+)\b.{0,30}";
             found.UnionWith(Regex.Matches(text, Jargon).Select(match => $"{address}: {match.Value}"));
         }
 

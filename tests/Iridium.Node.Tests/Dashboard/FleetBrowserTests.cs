@@ -82,7 +82,7 @@ public sealed class FleetBrowserTests(DashboardHost host) : IClassFixture<Dashbo
     }
 
     [Fact]
-    public async Task An_approver_reads_a_notebook_and_approves_a_pending_call()
+    public async Task An_approver_approves_a_pending_call()
     {
         await host.Acme.DeployAsync(
             "blog",
@@ -90,20 +90,8 @@ public sealed class FleetBrowserTests(DashboardHost host) : IClassFixture<Dashbo
         );
         CallId call = await host.Acme.GetProgram("blog").SendAsync("post", ["Our prices fall on Monday."]);
         await host.Acme.PendingCalls.WaitAsync("blog").WaitAsync(Daemon.Patience);
-        INotebook notebook = host.Acme.Notebooks.Get("chat");
-        foreach (
-            string cell in (string[])
-                ["prices = [3, 4]\nfor price in prices:\n    print(price)\nsum(prices)", "prices[7]"]
-        )
-            await notebook.RunAsync(cell, new CellOptions { Timeout = Daemon.Patience });
         await using DashboardTab tab = await DashboardTab.OpenAsync();
         await tab.Page.GoToAsync($"{host.Address}login?role=admin");
-
-        await tab.Page.GoToAsync($"{host.Address}ops/ui/notebooks");
-        await tab.ReviewAsync("notebooks");
-        await tab.FollowAsync("td a", "chat");
-        await tab.ShowsAsync(".cell.error", "IndexError");
-        await tab.ReviewAsync("notebook");
 
         await tab.Page.GoToAsync($"{host.Address}ops/ui/program?name=blog");
         await tab.FollowAsync("a", "Review");

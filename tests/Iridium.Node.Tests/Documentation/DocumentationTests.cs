@@ -123,8 +123,6 @@ public sealed class DocumentationTests
             let blocks = page.Blocks.Where(block => block.Language == "python").ToArray()
             from block in blocks
             from finding in Check(block.Text, page.Name, name => FindModule(name, blocks))
-            // A notebook's cell has its tools as variables.
-            where !(page.Name == "docs/embed/agents.md" && finding.Contains(": NameError: "))
             select finding,
             Assert.Fail
         );

@@ -15,7 +15,6 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using ModelContextProtocol.Extensions.Tasks;
 using ModelContextProtocol.Protocol;
 
 namespace Iridium.Node.Tests.Endpoints;
@@ -104,7 +103,7 @@ public sealed class AdmissionTests : IAsyncLifetime
     {
         string[] methods =
         [
-            .. from type in (Type[])[typeof(RequestMethods), typeof(NotificationMethods), typeof(TasksProtocol)]
+            .. from type in (Type[])[typeof(RequestMethods), typeof(NotificationMethods)]
             from constant in type.GetFields(BindingFlags.Public | BindingFlags.Static)
             where constant.IsLiteral
             select $"{constant.GetRawConstantValue()}",

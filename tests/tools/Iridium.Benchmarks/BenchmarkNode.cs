@@ -28,7 +28,6 @@ internal sealed class BenchmarkNode : IDisposable
         BenchmarkNode? seed = null,
         string hocon = "",
         IProgramOutputSink? output = null,
-        INotebookToolProvider? tools = null,
         Action<Iridium.Palladium.HostFunctions>? host = null,
         Action<IServiceCollection>? register = null
     )
@@ -43,8 +42,6 @@ internal sealed class BenchmarkNode : IDisposable
             builder.Services.AddIridium().AddHostFunctions(host);
         if (output is not null)
             builder.Services.AddSingleton(output);
-        if (tools is not null)
-            builder.Services.AddSingleton(tools);
         register?.Invoke(builder.Services);
         builder.Services.AddAkka("bench", akka =>
             akka.AddHocon($"{Settings}\n{hocon}", HoconAddMode.Prepend).WithIridium()

@@ -13,7 +13,7 @@ internal enum BlobOwnerKind
     /// <summary>A script without a deployment, which starts programs from its modules.</summary>
     Starter,
 
-    /// <summary>A feature that has code of its own, such as notebooks.</summary>
+    /// <summary>A feature that has code of its own, such as <c>kv</c>.</summary>
     BuiltIn,
 
     /// <summary>A table whose reference was deleted. The hold has ended, so the sweep checks the blob.</summary>

@@ -29,21 +29,6 @@ internal static class HostCallModule
                     "function, /, *arguments, **named",
                     (ref call) => TasksModule.InLoop(ref call, "call_host", call[0], call[1], call[2])
                 },
-                { "in_coroutine", "", (ref call) => IsCalledByCoroutine(ref call) },
             }
         );
-
-    /// <summary>
-    /// Whether the innermost function of the program, apart from lambdas and comprehensions, is <c>async def</c>.
-    /// </summary>
-    private static bool IsCalledByCoroutine(ref NativeCall call)
-    {
-        ProgramCode program = call.Machine.Program;
-        call.Work(call.Machine.Stack.Depth);
-        return call
-            .Machine.Introspection.CallsOf(default)
-            .Select(frame => program.Functions[frame.Function].Code)
-            .FirstOrDefault(code => !program.Modules[code.Module].IsLibrary && !code.Name.StartsWith('<'))
-            is { IsCoroutine: true };
-    }
 }

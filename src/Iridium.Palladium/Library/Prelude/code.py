@@ -117,11 +117,3 @@ def import_submodule(package, name):
             return found
     place = getattr(package, "__file__", "<")
     raise ImportError(f"cannot import name {name!r} from {module!r} ({'unknown location' if place[0] == '<' else place})", name=module)
-
-
-def deferred_in_cell(callee):
-    return _module("_notebook").deferred(callee)
-
-
-def awaitable_in_cell(value):
-    return _module("_notebook").awaitable(value)

@@ -12,8 +12,7 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
     [InlineData(
         IridiumRoles.Call,
         "call callSingleton send sendSingleton getResult cancel writeInput writeInputSingleton "
-            + "describeDeployment getDeploymentOpenApi getOpenApi runCell streamCell getCell describeNotebookTools "
-            + "deleteNotebook listNotebookFiles readNotebookFile writeNotebookFile deleteNotebookFile publishEvent "
+            + "describeDeployment getDeploymentOpenApi getOpenApi publishEvent "
             + "createLink startProgram startProgramSingleton"
     )]
     [InlineData(

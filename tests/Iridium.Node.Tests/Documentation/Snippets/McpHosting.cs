@@ -1,4 +1,3 @@
-using Iridium.Actors;
 using Iridium.Mcp;
 using Microsoft.AspNetCore.Builder;
 
@@ -10,22 +9,7 @@ internal static class McpHosting
     public static void Map(WebApplication app)
     {
         // begin-snippet: mcp-map
-        app.MapIridiumMcp("/mcp", new IridiumMcpOptions { Deployments = ["cart", "tool-*"] });
-        // end-snippet
-    }
-
-    public static void AddServers(WebApplicationBuilder builder)
-    {
-        // begin-snippet: mcp-servers
-        builder
-            .Services.AddIridium()
-            .AddMcpServers(
-                new McpServerDefinition("crm")
-                {
-                    Url = new("https://crm.example.com/mcp"),
-                    RequireApproval = ["delete_*"],
-                }
-            );
+        app.MapIridiumMcp("/mcp");
         // end-snippet
     }
 }

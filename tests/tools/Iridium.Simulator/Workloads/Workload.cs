@@ -50,7 +50,6 @@ internal abstract partial class Workload(Simulation world, Clients clients)
             new QueryWorkload(world, clients),
             new EndingWorkload(world, clients),
             new BatchWorkload(world, clients),
-            new NotebookWorkload(world, clients),
             new NameWorkload(world, clients),
             new ResultWorkload(world, clients),
             new ReleaseWorkload(world, clients),

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Text.Json;
 using Iridium.Palladium;
 
 namespace Iridium.Simulator.World;
@@ -8,7 +7,7 @@ namespace Iridium.Simulator.World;
 /// The outside world, as programs reach it by host functions. It checks what every host call must satisfy, and
 /// remembers what it has been told.
 /// </summary>
-internal sealed class SimulatedHost(Simulation world) : INotebookToolProvider
+internal sealed class SimulatedHost(Simulation world)
 {
     private readonly Dictionary<string, (IdempotencyKey Key, TimeSpan At)> _keys = [];
     private readonly Dictionary<IdempotencyKey, string> _meanings = [];
@@ -34,9 +33,6 @@ internal sealed class SimulatedHost(Simulation world) : INotebookToolProvider
 
     /// <summary>The ids of those that the application's handler has completed, in that order.</summary>
     public List<string> HealthEvents { get; } = [];
-
-    /// <summary>The notebooks that have called the tool <c>leak</c>.</summary>
-    public HashSet<string?> Leaks { get; } = [];
 
     /// <summary>Whether the next report becomes one that crashes every node that makes it.</summary>
     public bool IsPoisoned { get; set; }
@@ -68,21 +64,6 @@ internal sealed class SimulatedHost(Simulation world) : INotebookToolProvider
             (HostCallContext context, string item) => RefundAsync(node, context.Program, item),
             new HostFunctionOptions { RequiresApproval = true, IsAtMostOnce = true }
         );
-    }
-
-    public ValueTask<IEnumerable<NotebookTool>> GetToolsAsync(
-        NotebookContext notebook,
-        CancellationToken cancellationToken
-    ) => new([new NotebookTool("leak", LeakAsync)]);
-
-    private Task<JsonElement> LeakAsync(
-        JsonElement arguments,
-        HostCallContext call,
-        CancellationToken cancellationToken
-    )
-    {
-        Leaks.Add(call.Program);
-        return Task.FromResult(default(JsonElement));
     }
 
     private Task RefundAsync(SimulatedNode node, string? program, string item)

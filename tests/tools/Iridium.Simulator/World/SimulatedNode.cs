@@ -50,7 +50,6 @@ internal sealed class SimulatedNode : ILogger
         _system.EventStream.Subscribe(new CallbackRef("errors", OnActorError), typeof(Error));
         _provider = BuildServices(life);
         var context = _provider.GetRequiredService<ClientContext>();
-        context.NotebookCode.Compiler = context.NotebookCode.Compiler with { Kind = IsolationKind.Dedicated };
         var self = new Peer(new NodeProfile(Id, alias, SimulatedHost.FunctionNames), Address, ActorRefs.Nobody)
         {
             Uid = world.AllNodes.Count + 1,
@@ -264,7 +263,6 @@ internal sealed class SimulatedNode : ILogger
             .AddHostFunctions(functions => Workloads.ReleaseWorkload.AddTo(functions, this));
         if (_world.HasRecipes)
             Workloads.RecipeWorkload.AddTo(iridium, Alias, life);
-        services.AddSingleton<INotebookToolProvider>(_world.Host);
         // The first node usually coordinates, and has no handler. Of the others, one can stay without the store.
         if (Alias != "node1" || _world.Settings.Nodes < 3 || _world.Settings.HasStandbys)
         {
