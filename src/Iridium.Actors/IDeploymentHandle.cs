@@ -73,10 +73,7 @@ public interface IDeploymentHandle
         CancellationToken cancellationToken = default
     );
 
-    /// <summary>
-    /// Deploys the previous source and settings as a new version; during a canary, the stable ones. It does not undo
-    /// migrations.
-    /// </summary>
+    /// <summary>Deploys the previous source and settings as a new version. It does not undo migrations.</summary>
     /// <param name="options">As for <see cref="IIridiumClient.DeployAsync"/>.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="DeploymentRejectedException">
@@ -86,7 +83,7 @@ public interface IDeploymentHandle
 
     /// <summary>
     /// Deploys the latest version's code with other values of its <see cref="Deployment.Settings"/>. That is a new
-    /// version with a plan, unless no value changes. During a canary, only the canary's keys get it.
+    /// version with a plan, unless no value changes.
     /// </summary>
     /// <param name="values">As for <see cref="DeployOptions.Settings"/>, which they replace.</param>
     /// <param name="options">As for <see cref="IIridiumClient.DeployAsync"/>.</param>
@@ -100,11 +97,6 @@ public interface IDeploymentHandle
         DeployOptions? options = null,
         CancellationToken cancellationToken = default
     );
-
-    /// <summary>Gives the canary version to all keys. Without a canary it changes nothing.</summary>
-    /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <exception cref="DeploymentRejectedException">Another deploy came first.</exception>
-    Task<Deployment> PromoteAsync(CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Starts a job that upgrades the instances that are behind. If one is already running for the same version, that

@@ -48,11 +48,6 @@ public sealed record Deployment
     }
 
     /// <summary>
-    /// The share of keys that the version is limited to; <see langword="null"/> if it was given to all.
-    /// </summary>
-    public Canary? Canary { get; init; }
-
-    /// <summary>
     /// For a rollback, the version whose source was deployed again; otherwise <see langword="null"/>.
     /// </summary>
     public int? RolledBackTo { get; init; }
@@ -135,21 +130,6 @@ public sealed record DeploymentTrigger
     public TimeSpan? Every { get; init; }
 }
 
-/// <summary>
-/// A version that only some keys get. A key that is in one canary is in every canary of that size or larger.
-/// </summary>
-public sealed record Canary
-{
-    /// <summary>Creates a canary for a share of keys.</summary>
-    public Canary(int percent, int stableVersion) => (Percent, StableVersion) = (percent, stableVersion);
-
-    /// <summary>The share of keys, from 1 to 99.</summary>
-    public int Percent { get; init; }
-
-    /// <summary>The version that the other keys get.</summary>
-    public int StableVersion { get; init; }
-}
-
 /// <summary>Options for deploying a version, and for its plan.</summary>
 public sealed record DeployOptions
 {
@@ -189,12 +169,6 @@ public sealed record DeployOptions
     /// deployment keeps its grants, and a new one has all of the tenant's.
     /// </summary>
     public Grants? Grants { get; init; }
-
-    /// <summary>
-    /// Gives the version to this share of keys only, from 1 to 99 percent, until it is promoted. By default all keys
-    /// get it.
-    /// </summary>
-    public int? CanaryPercent { get; init; }
 
     /// <summary>
     /// Whether the upgrade deletes the variables that the new source no longer binds, instead of setting them aside.

@@ -27,11 +27,11 @@ public interface IIridiumClient
     /// <remarks>
     /// The upgrade is first tried on copies of instances; see <c>IDeploymentHandle.PlanAsync</c>. The task
     /// completes when every node has acknowledged the version, so later calls are served by it, unless their instance
-    /// rejects it. Deploying the current source again creates no version, but promotes or resizes a canary.
+    /// rejects it. Deploying the current source again creates no version.
     /// </remarks>
     /// <param name="name">The deployment's name; see <see cref="ProgramId.Create"/>.</param>
     /// <param name="source">The program.</param>
-    /// <param name="options">Durability, arguments, the plan and the rollout.</param>
+    /// <param name="options">Durability, arguments and the plan.</param>
     /// <param name="cancellationToken">
     /// Cancels the plan or the wait. A version that is already stored stays deployed.
     /// </param>

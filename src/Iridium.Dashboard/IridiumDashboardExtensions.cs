@@ -48,7 +48,6 @@ public static class IridiumDashboardExtensions
         Form("terminate", Programs, ProgramActions.TerminateAsync, Admin),
         Form("delete", Programs, ProgramActions.DeleteAsync, Admin),
         Form("restore", Programs, ProgramActions.RestoreAsync, Admin),
-        Form("promote", Deployments, DeploymentsPage.PromoteAsync, Deploy),
     ];
 
     private static readonly DashboardRoute[] OfCustomers =

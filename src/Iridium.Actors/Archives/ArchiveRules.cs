@@ -250,11 +250,6 @@ internal sealed class ArchiveRules
         Require(origin.Deployment.Length > 0, "a version has no deployment");
         Require(!_startedModules.Contains(version.Template), "a version is a started module");
         RequireTime(version.DeployedAt);
-        Require(version.CanaryPercent is >= 0 and <= 99, "a canary's size is out of range");
-        Require(
-            version.CanaryPercent == 0 || _versions.ContainsKey((origin.Deployment, version.StableVersion)),
-            $"the stable version of '{origin.Deployment}' is missing"
-        );
         Require(
             _versions.TryAdd((origin.Deployment, origin.Version), version.Template),
             $"version {origin.Version} of '{origin.Deployment}' is repeated"

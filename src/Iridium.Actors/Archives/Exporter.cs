@@ -229,16 +229,10 @@ internal sealed class Exporter(
             if (version.Version <= _latestVersions.GetValueOrDefault(deployment))
                 continue;
             await WriteCodeAsync(version.Template).ConfigureAwait(false);
-            // The stable version of a canary that has been superseded may have been pruned.
-            Canary? canary = versions.Any(other => other.Version == version.Canary?.StableVersion)
-                ? version.Canary
-                : null;
             var record = new ArchivedVersion
             {
                 Template = version.Template.Hex,
                 DeployedAt = ArchiveFormat.TimeOf(version.DeployedAt),
-                CanaryPercent = canary?.Percent ?? 0,
-                StableVersion = canary?.StableVersion ?? 0,
                 State = version.State == DeploymentState.Active ? "" : Store.Sql.StoredName.Of(version.State),
                 Schedules = version.Schedules ?? "",
             };

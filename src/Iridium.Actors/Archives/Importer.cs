@@ -231,7 +231,6 @@ internal sealed class Importer(
         {
             Handlers = rules.HandlersOf(archived.Template),
             RecipeVersion = rules.RecipeVersionOf(archived.Template),
-            Canary = archived.CanaryPercent > 0 ? new Canary(archived.CanaryPercent, archived.StableVersion) : null,
             Schedules = archived.Schedules.Length == 0 ? null : ReadSchedules(),
             State = archived.State switch
             {

@@ -380,7 +380,7 @@ internal sealed class InboxMachine(IInboxHost host)
     private sealed record Routing(long Generation, int Version, long Handlers)
     {
         public static Routing Of(Subscriber subscriber, long generation) =>
-            new(generation, subscriber.Latest.Version, subscriber.Routing);
+            new(generation, subscriber.Version, subscriber.Routing);
     }
 
     /// <param name="deployment">Null for a tenant's notices.</param>

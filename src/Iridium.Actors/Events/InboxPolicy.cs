@@ -48,9 +48,8 @@ internal static class InboxPolicy
             OnOtherVersion other => other.Version,
             // An event whose handler was removed creates no instance, so it has no turn to wait for.
             Failed { Kind: FailureKind.NotFound or FailureKind.Ended }
-                when row.Payload is not null && RequestOf(row, subscriber) is Invoke { Function: "" } => subscriber
-                .For(row.Target.Name)
-                .Version,
+                when row.Payload is not null && RequestOf(row, subscriber) is Invoke { Function: "" } =>
+                subscriber.Version,
             _ => null,
         };
 
@@ -93,7 +92,6 @@ internal static class InboxPolicy
     {
         EventMark mark = subscriber.MarkOf(row) with { IsFirstAttempt = row.IsFirstAttempt };
         StoredEvent stored = StoredEvent.Parser.ParseFrom(row.Payload);
-        // During a canary, the instance's version can have a plain handler of that name which is not for this event.
         bool isRemoved =
             row.PinnedVersion is null
             && !stored.IsOccurrence

@@ -89,7 +89,7 @@ internal sealed class ProgramPlacer(
         bool isStart = request.Creation?.Template is not null && Names.FindInternalUse(request.Program.Name) is null;
         if (
             isStart
-            && await catalog.FindRolloutAsync(tenant.Name, request.Program.Name).ConfigureAwait(false) is not null
+            && await catalog.FindLatestAsync(tenant.Name, request.Program.Name).ConfigureAwait(false) is not null
         )
             return Fail(FailureKind.Rejected, $"The name '{request.Program}' belongs to a deployment. Choose another.");
         bool isOfOneEvent = EventNames.IsOwnName(request.Program.Name);
@@ -149,10 +149,10 @@ internal sealed class ProgramPlacer(
         ProgramId id = request.Program;
         if (
             request.Body is not Invoke { IsJson: true } call
-            || await catalog.FindRolloutAsync(id.Tenant, id.Deployment).ConfigureAwait(false) is not { } rollout
+            || await catalog.FindLatestAsync(id.Tenant, id.Deployment).ConfigureAwait(false) is not { } latest
         )
             return null;
-        Blob image = await catalog.GetImageAsync(id.Tenant, rollout.For(id).Image.Hex).ConfigureAwait(false);
+        Blob image = await catalog.GetImageAsync(id.Tenant, latest.Image.Hex).ConfigureAwait(false);
         var bind = new BindArguments(image, call.Function, call.Arguments, tenant.ProgramLimits.PayloadBytes);
         ArgumentsBound bound = await new TenantTools(workers, tenant)
             .AskBesideProgramsAsync<ArgumentsBound>(bind, CancellationToken.None)
@@ -185,7 +185,7 @@ internal sealed class ProgramPlacer(
         if (CheckDeletions(request, deletions) is { } outdated)
             return outdated;
         string? hash = creation.Template
-            ?? (await catalog.FindRolloutAsync(id.Tenant, id.Deployment).ConfigureAwait(false))?.For(id).Template.Hex;
+            ?? (await catalog.FindLatestAsync(id.Tenant, id.Deployment).ConfigureAwait(false))?.Template.Hex;
         if (hash is null)
         {
             return Fail(
@@ -196,13 +196,13 @@ internal sealed class ProgramPlacer(
         Template template = await catalog.GetTemplateAsync(tenant.Name, hash).ConfigureAwait(false);
         if (template.ProgramKind == ProgramKind.OneShot && id.Key.Length > 0)
             return Fail(FailureKind.NotFound, $"There is no program '{id}'.");
-        Rollout? rollout = await FindRolloutAsync(tenant, template).ConfigureAwait(false);
-        if (CheckState(tenant, template.Deployment, rollout?.Latest.State ?? DeploymentState.Active) is { } paused)
+        DeploymentRecord? latest = await FindLatestAsync(tenant, template).ConfigureAwait(false);
+        if (CheckState(tenant, template.Deployment, latest?.State ?? DeploymentState.Active) is { } paused)
             return paused;
-        if (rollout is { Latest.IsSuspended: true })
+        if (latest is { IsSuspended: true })
             return Suspended($"the deployment '{template.Deployment}'", $"--deployment {template.Deployment}");
         // The store would refuse the creation, without saying why.
-        if (rollout is null && await IsMovedAsync(tenant).ConfigureAwait(false))
+        if (latest is null && await IsMovedAsync(tenant).ConfigureAwait(false))
             return Suspended($"the tenant {tenant.Name}", "--all");
         Needs needs = await NeedsOfAsync(tenant, template, creation.Node).ConfigureAwait(false);
         request = Judge(request, needs, membership.View);
@@ -212,7 +212,7 @@ internal sealed class ProgramPlacer(
             return WaitForWorker(tenant);
         // A program that is behind starts its children on its own version.
         bool mayBeBehind = template.Module.Length > 0;
-        if (!await TryLoadImagesAsync(tenant, template, mayBeBehind ? rollout?.For(id) : null).ConfigureAwait(false))
+        if (!await TryLoadImagesAsync(tenant, template, mayBeBehind ? latest : null).ConfigureAwait(false))
             return WaitForMemory(tenant);
         Blob image = await catalog.GetImageAsync(tenant.Name, template.Image).ConfigureAwait(false);
         Activation activation = Activation.OfNewProgram(
@@ -242,8 +242,8 @@ internal sealed class ProgramPlacer(
             Template template = await catalog
                 .GetTemplateAsync(tenant.Name, record.Origin.Template.Hex)
                 .ConfigureAwait(false);
-            Rollout? rollout = await FindRolloutAsync(tenant, template).ConfigureAwait(false);
-            if (!await TryLoadImagesAsync(tenant, template, rollout?.For(record.Id)).ConfigureAwait(false))
+            DeploymentRecord? latest = await FindLatestAsync(tenant, template).ConfigureAwait(false);
+            if (!await TryLoadImagesAsync(tenant, template, latest).ConfigureAwait(false))
                 return WaitForMemory(tenant);
             OfferedVersion? offer = await upgrades
                 .FindAsync(record.Id, template.Deployment, template.Version)
@@ -271,8 +271,8 @@ internal sealed class ProgramPlacer(
         }
     }
 
-    private ValueTask<Rollout?> FindRolloutAsync(Tenant tenant, Template template) =>
-        template.Deployment.Length == 0 ? default : catalog.FindRolloutAsync(tenant.Name, template.Deployment);
+    private ValueTask<DeploymentRecord?> FindLatestAsync(Tenant tenant, Template template) =>
+        template.Deployment.Length == 0 ? default : catalog.FindLatestAsync(tenant.Name, template.Deployment);
 
     /// <summary>
     /// Reads the images that a program needs. They are paid for only when its activation begins, so a tenant's reads

@@ -71,7 +71,7 @@ internal sealed class StoreReconciler(
             {
                 (string tenant, string name) = deployment.Key;
                 // One read fills the cache for all.
-                if (await catalog.FindRolloutAsync(tenant, name).ConfigureAwait(false) is not null)
+                if (await catalog.FindLatestAsync(tenant, name).ConfigureAwait(false) is not null)
                     await OfferInTurnAsync(tenants[tenant], deployment).ConfigureAwait(false);
             }
             return new Done();

@@ -11,9 +11,9 @@ using Iridium.Vm.Image;
 namespace Iridium.Actors.Operations;
 
 /// <summary>A version that has been compiled and checked, but not stored.</summary>
-/// <param name="Current">The deployment as it was read; null if it is new.</param>
-/// <param name="Previous">The code of its latest version.</param>
-internal sealed record Candidate(StoredVersion Code, Rollout? Current, StoredVersion? Previous)
+/// <param name="Current">The latest version as it was read; null if the deployment is new.</param>
+/// <param name="Previous">The code of that version.</param>
+internal sealed record Candidate(StoredVersion Code, DeploymentRecord? Current, StoredVersion? Previous)
 {
     public Template Template => Code.Template;
 
@@ -61,7 +61,7 @@ internal sealed class Deployer(
     private string TakenByProgram => $"The name '{name}' is taken by a program that another one started. {Advice}";
 
     /// <exception cref="ProgramNotFoundException">There is no such deployment.</exception>
-    public async Task<Rollout> ReadAsync() =>
+    public async Task<DeploymentRecord> ReadAsync() =>
         await FindAsync().ConfigureAwait(false)
         ?? throw new ProgramNotFoundException($"There is no deployment '{name}'.");
 
@@ -74,7 +74,7 @@ internal sealed class Deployer(
         IEnumerable<SourceError>? warnings = null
     )
     {
-        Rollout? current = await FindAsync().ConfigureAwait(false);
+        DeploymentRecord? current = await FindAsync().ConfigureAwait(false);
         IEnumerable<StoredWarning> kept = StoredWarning.Of(warnings ?? [], image.File);
         return await PrepareAsync(image, script, current, kept, rolledBackTo: 0).ConfigureAwait(false);
     }
@@ -88,10 +88,10 @@ internal sealed class Deployer(
 
     public async Task<Candidate> PrepareRollbackAsync()
     {
-        Rollout current = await ReadAsync().ConfigureAwait(false);
-        DeploymentRecord? earlier = current.Latest.Canary is null
-            ? await store.Deployments.FindAsync(tenant, name, current.Latest.Version - 1).ConfigureAwait(false)
-            : current.Stable;
+        DeploymentRecord current = await ReadAsync().ConfigureAwait(false);
+        DeploymentRecord? earlier = await store
+            .Deployments.FindAsync(tenant, name, current.Version - 1)
+            .ConfigureAwait(false);
         if (earlier is null)
             throw new DeploymentRejectedException(
                 $"'{name}' has only one version, so there is nothing to roll back to."
@@ -102,12 +102,12 @@ internal sealed class Deployer(
     }
 
     /// <summary>Prepares the code of the latest version again, for other settings.</summary>
-    public async Task<Candidate> PrepareSettingsAsync(Rollout current)
+    public async Task<Candidate> PrepareSettingsAsync()
     {
-        DeploymentRecord latest = current.Latest;
+        DeploymentRecord latest = await ReadAsync().ConfigureAwait(false);
         Template template = await node.Catalog.GetTemplateAsync(tenant, latest.Template.Hex).ConfigureAwait(false);
         var image = new ProgramImage(template.File, await store.Blobs.GetAsync(latest.Image).ConfigureAwait(false));
-        return await PrepareAsync(image, template, current, template.Warnings, rolledBackTo: 0).ConfigureAwait(false);
+        return await PrepareAsync(image, template, latest, template.Warnings, rolledBackTo: 0).ConfigureAwait(false);
     }
 
     public async Task<DeploymentPlan> PlanAsync(Candidate candidate)
@@ -126,7 +126,7 @@ internal sealed class Deployer(
     public async Task<Deployment> DeployAsync(Candidate candidate)
     {
         if (candidate.IsUnchanged)
-            return await SetCanaryAsync(candidate.Current!.Latest, options.CanaryPercent).ConfigureAwait(false);
+            return await ConfirmAsync(candidate.Current!).ConfigureAwait(false);
         DeploymentPlan? plan = null;
         if (options.SkipPlan)
             await CheckMigrationsAsync(candidate).ConfigureAwait(false);
@@ -152,54 +152,25 @@ internal sealed class Deployer(
             Handlers = template.StoredHandlers is { } handlers ? Handler.Format(Handler.Parse(handlers)) : null,
             RecipeVersion = template.RecipeVersion,
             CatchUpSince = options.CatchUpSince,
-            Canary = options.CanaryPercent is { } percent
-                ? new Canary(percent, candidate.Current!.Stable.Version)
-                : null,
         };
         cancellationToken.ThrowIfCancellationRequested();
         string rollback = template.RolledBackTo > 0 ? $", a rollback to version {template.RolledBackTo}" : "";
         string action = $"deploy version {record.Version} of {name}{rollback}{DescribeSettings(candidate)}";
-        if (
-            !await RecordAsync(action, record.Canary?.Percent, store.Deployments.AddAsync(record)).ConfigureAwait(false)
-        )
+        bool isAdded = await context
+            .Audit.RecordAsync(tenant, action, store.Deployments.AddAsync(record), added =>
+                added ? "deployed" : "another deploy came first"
+            )
+            .ConfigureAwait(false);
+        if (!isAdded)
             return await OnOvertakenAsync(record, template).ConfigureAwait(false);
-        if (record.Version > 1)
-            await AnnounceAsync().ConfigureAwait(false);
-        return await DescribeAsync(record).ConfigureAwait(false) with
+        return await ConfirmAsync(record).ConfigureAwait(false) with
         {
             IsNew = true,
             Plan = record.Version > 1 || plan?.Backtest?.TotalSubjects > 0 ? plan : null,
         };
     }
 
-    /// <summary>
-    /// Resizes or promotes a canary. It announces the version even if nothing changes, because an earlier attempt may
-    /// have failed before it did.
-    /// </summary>
-    public async Task<Deployment> SetCanaryAsync(DeploymentRecord latest, int? percent)
-    {
-        if (latest.Canary is null && percent is not null)
-            throw new DeploymentRejectedException(
-                $"Version {latest.Version} of '{name}' has this source, and all keys have it already, so it "
-                    + $"cannot be a canary."
-            );
-        bool isChange = latest.Canary?.Percent != percent;
-        if (isChange)
-        {
-            Task<bool> writing = store.Deployments.SetCanaryAsync(latest, percent, node.Clock.Now);
-            if (
-                !await RecordAsync($"roll out version {latest.Version} of {name}", percent, writing)
-                    .ConfigureAwait(false)
-            )
-                throw Overtaken();
-        }
-        if (latest.Version > 1)
-            await AnnounceAsync().ConfigureAwait(false);
-        Canary? canary = percent is { } share ? latest.Canary! with { Percent = share } : null;
-        return await DescribeAsync(latest with { Canary = canary }).ConfigureAwait(false);
-    }
-
-    /// <summary>Waits until every node that may run programs has offered them the stored versions.</summary>
+    /// <summary>Waits until every node that may run programs has offered them the latest version.</summary>
     public async Task AnnounceAsync()
     {
         if (await context.AnnounceAsync(tenant, new RefreshDeployment(name), cancellationToken).ConfigureAwait(false))
@@ -212,7 +183,6 @@ internal sealed class Deployer(
     private static string? FindMistake(DeployOptions options) =>
         options switch
         {
-            { CanaryPercent: < 1 or > 99 } => "A canary must be from 1 to 99 percent.",
             { Note: { } note } when !TemplateRules.AllowsNote(note) =>
                 $"A note must be one line of at most {DeployOptions.MaxNoteLength} characters.",
             { ExpireAfter: { Ticks: < 0 } or { TotalDays: > 36_500 } } =>
@@ -243,22 +213,22 @@ internal sealed class Deployer(
         template.Note = options.Note ?? "";
     }
 
-    /// <param name="percent">The size of the canary; null if all keys get the version.</param>
-    private Task<bool> RecordAsync(string action, int? percent, Task<bool> write) =>
-        context.Audit.RecordAsync(tenant, action, write, isWritten =>
-            isWritten ? $"for {percent ?? 100} % of its keys" : "another deploy came first"
-        );
-
-    /// <summary>Reads a version back, because only the store knows the state and the next occurrence.</summary>
-    private async Task<Deployment> DescribeAsync(DeploymentRecord written)
+    /// <summary>
+    /// Announces a stored version, and reads it back, because only the store knows the state and the next occurrence.
+    /// </summary>
+    /// <remarks>A deploy that changes nothing announces it too: an earlier one may have failed before it did.</remarks>
+    private async Task<Deployment> ConfirmAsync(DeploymentRecord written)
     {
+        if (written.Version > 1)
+            await AnnounceAsync().ConfigureAwait(false);
         DeploymentRecord? stored = await store
             .Deployments.FindAsync(tenant, name, written.Version)
             .ConfigureAwait(false);
         return await node.Catalog.DescribeAsync(stored ?? written).ConfigureAwait(false);
     }
 
-    private Task<Rollout?> FindAsync() => Rollout.ReadAsync(store, tenant, name).WaitAsync(cancellationToken);
+    private Task<DeploymentRecord?> FindAsync() =>
+        store.Deployments.FindAsync(tenant, name).WaitAsync(cancellationToken);
 
     private DeploymentPlan EmptyPlan(Candidate candidate) =>
         new()
@@ -315,7 +285,7 @@ internal sealed class Deployer(
     private async Task<Candidate> PrepareAsync(
         ProgramImage image,
         Template? model,
-        Rollout? current,
+        DeploymentRecord? current,
         IEnumerable<StoredWarning> warnings,
         int rolledBackTo
     )
@@ -328,7 +298,7 @@ internal sealed class Deployer(
         await CallAdmission
             .CheckAsync(await node.Tenants.GetAsync(tenant).ConfigureAwait(false), StorageNeed.Repair)
             .ConfigureAwait(false);
-        int version = current?.Latest.Version ?? 0;
+        int version = current?.Version ?? 0;
         if (options.ExpectedVersion is { } expected && expected != version)
             throw Overtaken();
         // A rollback's image has a base, which was computed with other arguments.
@@ -337,7 +307,7 @@ internal sealed class Deployer(
         ImageSummary summary = await ExamineAsync(blob).ConfigureAwait(false);
         StoredVersion? previous = current is null
             ? null
-            : await LoadPreviousAsync(current.Latest, image, summary).ConfigureAwait(false);
+            : await LoadPreviousAsync(current, image, summary).ConfigureAwait(false);
         model ??= previous?.Template ?? new Template { Kind = (int)ProgramKind.Service };
         Template? chooser = rolledBackTo > 0 ? model : previous?.Template;
         TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
@@ -464,9 +434,6 @@ internal sealed class Deployer(
     {
         if (candidate.Previous is not (var previous, var image))
         {
-            if (options.CanaryPercent is not null)
-                return $"'{name}' has no version yet that the other keys could stay on. "
-                    + $"Deploy the first version without a canary.";
             ProgramRecord? namesake = await store.FindProgramAsync(new ProgramId(tenant, name)).ConfigureAwait(false);
             return namesake is not null && namesake.Origin.Deployment != name ? TakenByProgram : null;
         }
@@ -485,15 +452,9 @@ internal sealed class Deployer(
     /// </summary>
     private async Task CheckMigrationsAsync(Candidate candidate)
     {
-        if (candidate.Current is null || candidate.Template.RolledBackTo > 0)
+        if (candidate.Previous is null || candidate.Template.RolledBackTo > 0)
             return;
-        Template stable = await node
-            .Catalog.GetTemplateAsync(tenant, candidate.Current.Stable.Template.Hex)
-            .ConfigureAwait(false);
-        string[] dropped =
-        [
-            .. candidate.Previous!.Template.Migrations.Union(stable.Migrations).Except(candidate.Template.Migrations),
-        ];
+        string[] dropped = [.. candidate.Previous.Template.Migrations.Except(candidate.Template.Migrations)];
         if (dropped.Length == 0)
             return;
         IReadOnlyList<int> versions = await store
@@ -550,9 +511,7 @@ internal sealed class Deployer(
         DeploymentRecord winner = await store.Deployments.FindAsync(tenant, name).ConfigureAwait(false)
             ?? throw (record.Version == 1 ? new DeploymentRejectedException(TakenByProgram) : Overtaken());
         Template won = await node.Catalog.GetTemplateAsync(tenant, winner.Template.Hex).ConfigureAwait(false);
-        return winner.Canary == record.Canary && won.IsEquivalentTo(template)
-            ? await SetCanaryAsync(winner, winner.Canary?.Percent).ConfigureAwait(false)
-            : throw Overtaken();
+        return won.IsEquivalentTo(template) ? await ConfirmAsync(winner).ConfigureAwait(false) : throw Overtaken();
     }
 
     private DeploymentRejectedException Overtaken() =>

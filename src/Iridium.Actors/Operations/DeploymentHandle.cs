@@ -277,13 +277,6 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         return await deployer.PlanAsync(candidate).ConfigureAwait(false);
     }
 
-    public async Task<Deployment> PromoteAsync(CancellationToken cancellationToken = default)
-    {
-        Deployer deployer = await OpenAsync(options: null, cancellationToken).ConfigureAwait(false);
-        Rollout current = await deployer.ReadAsync().ConfigureAwait(false);
-        return await deployer.SetCanaryAsync(current.Latest, percent: null).ConfigureAwait(false);
-    }
-
     /// <summary>
     /// Upgrades the instances that are behind, activating the passivated ones. Instances that rejected the version try
     /// it again. It starts a job, as <see cref="StartUpgradeAsync"/> does, and waits for it.
@@ -315,7 +308,7 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
             .CheckAsync(await node.Tenants.GetAsync(tenant).ConfigureAwait(false), StorageNeed.Repair)
             .ConfigureAwait(false);
         Deployer deployer = await OpenAsync(options: null, cancellationToken).ConfigureAwait(false);
-        DeploymentRecord latest = (await deployer.ReadAsync().ConfigureAwait(false)).Latest;
+        DeploymentRecord latest = await deployer.ReadAsync().ConfigureAwait(false);
         DeploymentStates.RequireActive(name, latest.State);
         // Active instances that try again need the watches that they have now.
         await deployer.AnnounceAsync().ConfigureAwait(false);
@@ -327,7 +320,7 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         long behind = versions.Where(used => used.Version < latest.Version).Sum(used => used.Instances);
         long id = node.Environment.NewAscendingId();
         JobRecord job = JobRecord.New(id, JobAction.Upgrade, tenant, name, instancesPerSecond, behind, node.Clock.Now);
-        string goal = $"version {latest.Version} for {latest.Canary?.Percent ?? 100} %";
+        string goal = $"version {latest.Version}";
         int? maxJobs = node.Tenants[tenant].Limits.MaxConcurrentJobs;
         JobRecord started = await context
             .Audit.RecordAsync(tenant, $"upgrade {name} to {goal}", store.Jobs.StartAsync(job, goal, maxJobs), one =>
@@ -370,16 +363,9 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
     )
     {
         ArgumentNullException.ThrowIfNull(values);
-        Deployer reader = await OpenAsync(options, cancellationToken).ConfigureAwait(false);
-        Rollout current = await reader.ReadAsync().ConfigureAwait(false);
-        // Without its share, a change of a number would give a canary's code to all keys.
-        options = (options ?? new DeployOptions()) with
-        {
-            Settings = values,
-            CanaryPercent = options?.CanaryPercent ?? current.Latest.Canary?.Percent,
-        };
+        options = (options ?? new DeployOptions()) with { Settings = values };
         Deployer deployer = await OpenAsync(options, cancellationToken).ConfigureAwait(false);
-        return (deployer, await deployer.PrepareSettingsAsync(current).ConfigureAwait(false));
+        return (deployer, await deployer.PrepareSettingsAsync().ConfigureAwait(false));
     }
 
     private async Task<Redeliverer> GetRedelivererAsync(CancellationToken cancellationToken)

@@ -139,7 +139,6 @@ internal sealed class Planner(
             node.Clock.Now
         ));
 
-    /// <summary>A canary is planned for all keys, because its promotion has no plan of its own.</summary>
     private IAsyncEnumerable<ProgramRecord> PickAsync(IReadOnlyList<VersionUsage> versions)
     {
         var query = new ProgramQuery { Deployment = Name };

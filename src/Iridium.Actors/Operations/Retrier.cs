@@ -322,10 +322,11 @@ internal sealed class Retrier(
         if (origin.Deployment.Length == 0)
             return null;
         // A retry usually follows a deploy, of which this node may not have heard yet.
-        Rollout? rollout = await Rollout.ReadAsync(store, id.Tenant, origin.Deployment).ConfigureAwait(false);
-        DeploymentRecord? target = rollout?.For(id);
+        DeploymentRecord? target = await store
+            .Deployments.FindAsync(id.Tenant, origin.Deployment)
+            .ConfigureAwait(false);
         bool wasRestored = target?.Version <= program.State.HeldVersion && program.State.Rejection is null;
-        if (target is null || target.Version < origin.Version || wasRestored)
+        if (wasRestored)
             target = await store
                 .Deployments.FindAsync(id.Tenant, origin.Deployment, origin.Version)
                 .ConfigureAwait(false);

@@ -9,7 +9,7 @@ internal static class UpgradePolicy
     /// <summary>Selects the next instances that are behind.</summary>
     /// <param name="read">A page of the instances of each earlier version, in the order of their names.</param>
     /// <returns>Null if there are no more.</returns>
-    public static JobSelection? Select(IEnumerable<ProgramRecord> read, Rollout rollout, int pageSize, int limit)
+    public static JobSelection? Select(IEnumerable<ProgramRecord> read, int pageSize, int limit)
     {
         List<long> selected = [];
         string? after = null;
@@ -17,8 +17,7 @@ internal static class UpgradePolicy
         foreach (ProgramRecord program in merged.Take(pageSize))
         {
             after = program.Id.Name;
-            bool isBehind = program.Origin.Version < rollout.For(program.Id).Version;
-            if (isBehind && !program.State.Status.IsFinal)
+            if (!program.State.Status.IsFinal)
                 selected.Add(program.Instance);
             if (selected.Count == limit)
                 break;

@@ -20,13 +20,13 @@ internal sealed class UpgradeStep(JobRecord job, NodeServices node, ProgramStore
     /// <returns>The number of instances that it acted on.</returns>
     public async Task<int> RunAsync(int maxPrograms)
     {
-        if (await Rollout.ReadAsync(store, Tenant, Deployment).ConfigureAwait(false) is not { } rollout)
+        if (await store.Deployments.FindAsync(Tenant, Deployment).ConfigureAwait(false) is not { } latest)
             return await EndAsync(JobStatus.Cancelled, "The deployment was deleted.").ConfigureAwait(false);
         if ((await node.Tenants.GetAsync(Tenant).ConfigureAwait(false)).IsSuspended)
             return await EndAsync(JobStatus.Failed, "The tenant was suspended. Resume it, and upgrade again.")
                 .ConfigureAwait(false);
-        if (rollout.Latest.State != DeploymentState.Active)
-            return await EndAsync(JobStatus.Failed, $"{DeploymentStates.Explain(Deployment, rollout.Latest.State)}.")
+        if (latest.State != DeploymentState.Active)
+            return await EndAsync(JobStatus.Failed, $"{DeploymentStates.Explain(Deployment, latest.State)}.")
                 .ConfigureAwait(false);
         IReadOnlyList<ProgramRecord> selected = await store
             .Jobs.ReadProgramsAsync(Tenant, [.. job.Selected])
@@ -44,7 +44,7 @@ internal sealed class UpgradeStep(JobRecord job, NodeServices node, ProgramStore
         JobSelection? next =
             postponed.Count > 0
                 ? new JobSelection(postponed, job.After!)
-                : await SelectAsync(rollout, maxPrograms).ConfigureAwait(false);
+                : await SelectAsync(latest.Version, maxPrograms).ConfigureAwait(false);
         await store.Jobs.RecordStepAsync(job, counts, next, node.Clock.Now).ConfigureAwait(false);
         return selected.Count - postponed.Count;
 
@@ -53,7 +53,7 @@ internal sealed class UpgradeStep(JobRecord job, NodeServices node, ProgramStore
             // Instances that do not answer must not keep the step's place for one timeout after another.
             bool isLate = node.Environment.Elapsed > deadline;
             if (index < MaxConcurrentUpgrades || !isLate)
-                outcomes[index] = await UpgradeAsync(selected[index], rollout).ConfigureAwait(false);
+                outcomes[index] = await UpgradeAsync(selected[index], latest.Version).ConfigureAwait(false);
         }
     }
 
@@ -65,14 +65,14 @@ internal sealed class UpgradeStep(JobRecord job, NodeServices node, ProgramStore
 
     /// <summary>Reads on in the catalog, but only among the instances of earlier versions.</summary>
     /// <returns>Null if there are no more.</returns>
-    private async Task<JobSelection?> SelectAsync(Rollout rollout, int limit)
+    private async Task<JobSelection?> SelectAsync(int target, int limit)
     {
         int pageSize = Math.Max(limit, MaxConcurrentUpgrades);
         List<ProgramRecord> read = [];
         IReadOnlyList<int> versions = await store
             .Deployments.ListUsedVersionsAsync(Tenant, Deployment)
             .ConfigureAwait(false);
-        foreach (int version in versions.Where(version => version < rollout.Latest.Version))
+        foreach (int version in versions.Where(version => version < target))
         {
             var query = new ProgramQuery
             {
@@ -82,12 +82,11 @@ internal sealed class UpgradeStep(JobRecord job, NodeServices node, ProgramStore
             };
             read.AddRange(await store.Catalog.ListAsync(Tenant, query, pageSize).ConfigureAwait(false));
         }
-        return UpgradePolicy.Select(read, rollout, pageSize, limit);
+        return UpgradePolicy.Select(read, pageSize, limit);
     }
 
-    private async Task<JobOutcomeStatus> UpgradeAsync(ProgramRecord program, Rollout rollout)
+    private async Task<JobOutcomeStatus> UpgradeAsync(ProgramRecord program, int target)
     {
-        int target = rollout.For(program.Id).Version;
         if (UpgradePolicy.Examine(program, target) is { } known)
             return known;
         var request = new PendingRequest(program.Id, new Upgrade());

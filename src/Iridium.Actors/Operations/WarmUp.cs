@@ -54,7 +54,7 @@ internal static class WarmUp
                 new ProgramCommit(record, CommitKind.Append) { Entry = new StoredEntry(1, node.Clock.Now, new byte[1]) }
             )
             .ConfigureAwait(false);
-        await node.Catalog.FindRolloutAsync(Id.Tenant, Id.Name).ConfigureAwait(false);
+        await node.Catalog.FindLatestAsync(Id.Tenant, Id.Name).ConfigureAwait(false);
         if (node.Session.HasLease)
             await node.Transmitter.WakeAsync(Id).ConfigureAwait(false);
         else

@@ -394,8 +394,6 @@ internal sealed record DeploymentRecord(
     DateTimeOffset DeployedAt
 )
 {
-    public Canary? Canary { get; init; }
-
     /// <summary>The <see cref="Template.StoredHandlers"/> of a version that is added. It is not read back.</summary>
     public string? Handlers { get; init; }
 

@@ -19,10 +19,10 @@ internal sealed class ProgramCatalog(StoreSession session, TenantRegistry tenant
     private readonly FairCache<Blob> _images = new(64 << 20, image => EntryBytes + image.Bytes.Length, time);
 
     private readonly FairCache<Template> _templates = new(16 << 20, SizeOf, time);
-    private readonly FairCache<KnownRollout> _deployments = new(16 << 20, _ => 2 * EntryBytes, time);
+    private readonly FairCache<KnownVersion> _deployments = new(16 << 20, _ => 2 * EntryBytes, time);
     private long _generation;
 
-    private sealed record KnownRollout(Rollout Rollout, (long Revision, long Generation) ReadAt);
+    private sealed record KnownVersion(DeploymentRecord Latest, (long Revision, long Generation) ReadAt);
 
     /// <summary>
     /// Returns what changes whenever a tenant or one of its deployments may have been changed or deleted.
@@ -82,21 +82,20 @@ internal sealed class ProgramCatalog(StoreSession session, TenantRegistry tenant
     }
 
     /// <summary>
-    /// Returns the versions that a deployment's keys get. It may have been deleted a moment ago; the store then fences
-    /// its use.
+    /// Returns the latest version of a deployment. It may have been deleted a moment ago; the store then fences its
+    /// use.
     /// </summary>
-    public async ValueTask<Rollout?> FindRolloutAsync(string tenant, string name)
+    public async ValueTask<DeploymentRecord?> FindLatestAsync(string tenant, string name)
     {
         // A read that was in flight during InvalidateDeployments must not be used after it.
         (long, long) now = GenerationOf(tenant);
         string key = $"{tenant}/{name}";
         if (_deployments.Find(key) is { } known && known.ReadAt == now)
-            return known.Rollout;
-        Rollout? found = await Rollout
-            .ReadAsync(await session.GetAsync().ConfigureAwait(false), tenant, name)
-            .ConfigureAwait(false);
+            return known.Latest;
+        ProgramStore store = await session.GetAsync().ConfigureAwait(false);
+        DeploymentRecord? found = await store.Deployments.FindAsync(tenant, name).ConfigureAwait(false);
         if (found is not null)
-            _deployments.Set(tenant, key, new KnownRollout(found, now));
+            _deployments.Set(tenant, key, new KnownVersion(found, now));
         return found;
     }
 
@@ -111,7 +110,6 @@ internal sealed class ProgramCatalog(StoreSession session, TenantRegistry tenant
             File = template.File,
             Kind = template.ProgramKind,
             DeployedAt = record.DeployedAt,
-            Canary = record.Canary,
             State = record.State,
             Triggers = [.. template.ParsedHandlers.Select(Describe)],
             Settings = DeploymentSettings.Of(template.ParsedSettings),

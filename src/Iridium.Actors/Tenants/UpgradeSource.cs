@@ -14,12 +14,10 @@ internal sealed class UpgradeSource(StoreSession session, ProgramCatalog catalog
     {
         if (deployment.Length == 0)
             return null;
-        Rollout? rollout = await catalog.FindRolloutAsync(id.Tenant, deployment).ConfigureAwait(false);
-        if (rollout is null || rollout.For(id).Version <= version)
+        DeploymentRecord? latest = await catalog.FindLatestAsync(id.Tenant, deployment).ConfigureAwait(false);
+        if (latest is null || latest.Version <= version)
             return null;
-        StoredVersion target = await catalog
-            .GetVersionAsync(id.Tenant, rollout.For(id).Template.Hex)
-            .ConfigureAwait(false);
+        StoredVersion target = await catalog.GetVersionAsync(id.Tenant, latest.Template.Hex).ConfigureAwait(false);
         // The program stays on its version, without rejecting the other, until it is on a node that can run that.
         return target.Template.OldestLevel > Compatibility.Level
             ? null

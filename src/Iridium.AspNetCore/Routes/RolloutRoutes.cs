@@ -42,9 +42,6 @@ internal static class RolloutRoutes
                 .WithSummary("Deploys the previous source as a new version.")
                 .AsCostly()
                 .Returns<RolloutRequest, Deployment>(RollbackAsync),
-            Post("promote", $"{Deployment}/promote", IridiumRoles.Deploy)
-                .WithSummary("Gives the canary version to all keys.")
-                .Returns(request => HandleOf(request).PromoteAsync(request.Cancellation)),
             Post("upgrade", $"{Deployment}/upgrade", IridiumRoles.Deploy)
                 .WithSummary(
                     $"Runs a job that upgrades the instances that are behind, including passivated ones.{ProgressNote}"

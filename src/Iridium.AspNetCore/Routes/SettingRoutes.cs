@@ -34,7 +34,7 @@ internal static class SettingRoutes
                         )
                 ),
             Post("deploySettings", Settings, IridiumRoles.Deploy)
-                .WithSummary("Changes settings as PUT does, with the options of a deploy, such as a canary.")
+                .WithSummary("Changes settings as PUT does, with the options of a deploy, such as a note.")
                 .AsCostly()
                 .Returns<RolloutRequest, Deployment>(SetAsync),
             Post("planSettings", $"{Settings}/plan", IridiumRoles.Deploy)

@@ -47,8 +47,6 @@ internal sealed record CreatedLink([property: JsonRequired] string Url);
 /// <summary>The properties of <see cref="DeployOptions"/> that deploys, rollbacks, settings and plans share.</summary>
 internal record RolloutRequest
 {
-    public int? CanaryPercent { get; init; }
-
     public bool Prune { get; init; }
 
     public bool Force { get; init; }
@@ -75,7 +73,6 @@ internal record RolloutRequest
             Author = author,
             Note = Note,
             Settings = Settings,
-            CanaryPercent = CanaryPercent,
             Prune = Prune,
             Force = Force,
             AllowFailures = AllowFailures,
@@ -119,7 +116,6 @@ internal sealed record DeployRequest(
             ),
             Files = source.Files.ToDictionary(file => file.Key, file => file.Value.ToArray()),
             ExpireAfter = options.ExpireAfter is { } idle ? $"{(long)Math.Ceiling(idle.TotalMilliseconds)}ms" : null,
-            CanaryPercent = options.CanaryPercent,
             Prune = options.Prune,
             Force = options.Force,
             AllowFailures = options.AllowFailures,

@@ -375,7 +375,7 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
             {
                 { Version: 1 } when isLater => "was added after this event",
                 { State: DeploymentState.Disabled } => "is turned off",
-                { Canary: null } when !isLater => "was turned off at the time",
+                _ when !isLater => "was turned off at the time",
                 _ => "was turned off at the time, or did not handle this event yet",
             };
             yield return ($"“{TitleOf(missed.Name)}” {why}.", missed);

@@ -85,12 +85,6 @@ internal static class DeploymentsPage
         return Layout.Render(visit, current.Name, "deployments", content, isLive: true);
     }
 
-    public static async Task<Html> PromoteAsync(Visit visit)
-    {
-        Deployment promoted = await visit.Client.GetDeploymentHandle(visit.Name).PromoteAsync(visit.Cancellation);
-        return Done($"All keys now get version {promoted.Version}.");
-    }
-
     private static Html StateOf(Deployment deployment)
     {
         bool isActive = deployment.State == DeploymentState.Active;
@@ -121,20 +115,15 @@ internal static class DeploymentsPage
     {
         Html instances = LinkButton(visit.Link("programs", ("deployment", current.Name)), "Instances");
         Html runs = LinkButton(visit.Link("runs", ("deployment", current.Name)), "Runs");
-        string question = $"Give version {current.Version} to all keys?";
-        Html promote = current.Canary is null
-            ? None
-            : Button(visit.Link("promote", ("name", current.Name)), "Promote", question);
         string plan = visit.Link("rollback-plan", ("name", current.Name), ("version", current.Version));
         Html rollBack = current.Version == 1 ? None : Button(plan, "Roll back…");
         Html edit = isPython ? LinkButton(visit.Link("editor", ("name", current.Name)), "Edit", "primary") : None;
-        return $"{instances} {runs} {When(visit.Can(IridiumRoles.Deploy), $"{promote} {rollBack} {edit}")}";
+        return $"{instances} {runs} {When(visit.Can(IridiumRoles.Deploy), $"{rollBack} {edit}")}";
     }
 
     private static Html LagNote(RolloutStatus status) =>
         When(
-            status.Current.Canary is null
-                && status.Rejections.IsEmpty
+            status.Rejections.IsEmpty
                 && status.Versions.Any(usage => usage.Version < status.Current.Version && usage.Instances > 0),
             $"""<footer class="muted">An idle instance is upgraded at its next call or timer.</footer>"""
         );

@@ -111,27 +111,16 @@ internal static class DraftActions
         Html button = plan.HasFailures
             ? (Html)$"""<button class="danger" formaction="{deploy}">Deploy despite the failures</button>"""
             : $"""<button class="primary" formaction="{deploy}">Deploy version {plan.ToVersion}</button>""";
-        Html canary = When(
-            plan.FromVersion > 0 && !visit.IsConsole,
-            $"""
-            <label class="check">Canary <input type="number" name="canary" min="1" max="99"
-              placeholder="All"> % of keys</label>
-            """
-        );
         bool canDeploy = plan.ToVersion != plan.FromVersion && !plan.HasRejections;
-        Html actions = When(canDeploy, $"""<div class="row end">{canary}{button}</div>""");
+        Html actions = When(canDeploy, $"""<div class="row end">{button}</div>""");
         return $"{PlanView.Render(visit, plan)}{actions}";
     }
 
     public static async Task<Html> DeployAsync(Visit visit)
     {
-        int? canary =
-            visit.Field("canary") is not { Length: > 0 } text ? null
-            : int.TryParse(text, null, out int percent) ? percent
-            : throw new BadHttpRequestException("The canary must be a whole percentage. Leave it empty for all keys.");
         await CheckNewNameAsync(visit);
         ProgramSource source = await Draft.ReadAsync(visit);
-        DeployOptions options = OptionsOf(visit) with { CanaryPercent = canary };
+        DeployOptions options = OptionsOf(visit);
         Deployment deployed = await visit.Client.DeployAsync(Draft.NameOf(visit), source, options, visit.Cancellation);
         visit.SetLocation(visit.Link(visit.IsConsole ? "automation" : "deployment", ("name", deployed.Name)));
         return None;

@@ -146,13 +146,11 @@ internal static class FailuresPage
             """;
     }
 
-    /// <summary>Marks a group that has not failed since a later version was deployed to all keys.</summary>
-    private static Html FixedBadge(FailureGroup group, Deployment? current)
-    {
-        if (current is not { Canary: null, Version: > 1 })
-            return None;
-        return current.DeployedAt > group.LastAt ? Badge($"Before v{current.Version}", "") : None;
-    }
+    /// <summary>Marks a group that has not failed since a later version was deployed.</summary>
+    private static Html FixedBadge(FailureGroup group, Deployment? current) =>
+        current is { Version: > 1 } && current.DeployedAt > group.LastAt
+            ? Badge($"Before v{current.Version}", "")
+            : None;
 
     private static Html OpenPart(Visit visit, FailureGroup group)
     {

@@ -239,19 +239,15 @@ internal static class Parts
     /// </summary>
     public static Html Time(TimelineEntry entry) => Time(entry.Time + entry.Duration.GetValueOrDefault());
 
-    public static Html VersionBadge(Deployment current) =>
-        current.Canary is { } canary
-            ? Badge($"v{current.Version}, canary on {canary.Percent} %", "warn")
-            : Badge($"v{current.Version}", "info");
+    public static Html VersionBadge(Deployment current) => Badge($"v{current.Version}", "info");
 
     /// <summary>
-    /// Returns the version that has been deployed to all keys since a program failed, and may have fixed the cause;
-    /// null if there is none.
+    /// Returns the version that has been deployed since a program failed, and may have fixed the cause; null if there
+    /// is none.
     /// </summary>
     public static async Task<int?> FindLaterVersionAsync(Visit visit, ProgramId program, ProgramFailure failure) =>
         program.Node is null
-        && await visit.Client.GetDeploymentAsync(program.Deployment, visit.Cancellation)
-            is { Canary: null, Version: > 1 } current
+        && await visit.Client.GetDeploymentAsync(program.Deployment, visit.Cancellation) is { Version: > 1 } current
         && current.DeployedAt > failure.Time
             ? current.Version
             : null;

@@ -11,7 +11,7 @@ internal static class RollbackActions
         DeploymentPlan plan = await visit
             .Client.GetDeploymentHandle(visit.Name)
             .PlanRollbackAsync(DraftActions.OptionsOf(visit), visit.Cancellation);
-        return await RenderAsync(visit, plan);
+        return Render(visit, plan);
     }
 
     public static async Task<Html> RollBackAsync(Visit visit)
@@ -27,14 +27,13 @@ internal static class RollbackActions
         catch (DeploymentRejectedException rejected) when (rejected.Plan is { } plan && visit.Can(IridiumRoles.Read))
         {
             visit.SetStatus(StatusCodes.Status409Conflict);
-            return $"{Problem("Nothing was rolled back.")}{await RenderAsync(visit, plan)}";
+            return $"{Problem("Nothing was rolled back.")}{Render(visit, plan)}";
         }
     }
 
-    private static async Task<Html> RenderAsync(Visit visit, DeploymentPlan plan)
+    private static Html Render(Visit visit, DeploymentPlan plan)
     {
-        Deployment? current = await visit.Client.GetDeploymentAsync(visit.Name, visit.Cancellation);
-        int earlier = current?.Canary?.StableVersion ?? plan.FromVersion - 1;
+        int earlier = plan.FromVersion - 1;
         string link = visit.Link(
             "rollback",
             ("name", visit.Name),

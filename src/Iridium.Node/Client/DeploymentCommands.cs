@@ -34,7 +34,7 @@ internal static partial class DeploymentCommands
             await session.PrintTableAsync(
                 session.ListAsync<Deployment>($"{PathOf(session)}/versions"),
                 "",
-                ("VERSION", VersionOf),
+                ("VERSION", row => $"{row.Version}"),
                 ("FILE", row => row.File),
                 ("DEPLOYED", row => row.DeployedAt),
                 ("ROLLBACK TO", row => row.RolledBackTo),
@@ -119,7 +119,7 @@ internal static partial class DeploymentCommands
             WithRolloutsAsync(),
             $"There are no deployments in {session.TenantText}. `iridium deploy FILE` creates one.",
             ("NAME", row => row.Name),
-            ("VERSION", VersionOf),
+            ("VERSION", row => $"{row.Version}"),
             ("STATE", row => row.State),
             ("KIND", row => row.Kind),
             ("FILE", row => row.File),
@@ -158,9 +158,6 @@ internal static partial class DeploymentCommands
 
     private static string InstancesOf(VersionUsage used) =>
         $"{used.Instances:N0} on v{used.Version}" + (used.Rejected > 0 ? $" ({used.Rejected:N0} rejected)" : "");
-
-    private static string VersionOf(Deployment deployment) =>
-        deployment.Version + (deployment.Canary is { } canary ? $" (canary, {canary.Percent} %)" : "");
 
     private static async Task WriteStubsAsync(ClientSession session, string folder)
     {

@@ -30,11 +30,6 @@ internal sealed class RolloutCommands
         "--prune",
         "Delete the variables that the new source no longer binds, instead of setting them aside"
     );
-    private readonly ValueOption<int?> _canary = new(
-        "--canary",
-        "percent",
-        "Give the version to this share of keys only, until `iridium promote`"
-    );
     private readonly TextOption _note = new(
         "--note",
         "text",
@@ -46,7 +41,7 @@ internal sealed class RolloutCommands
         "Deploy again whenever the file, a module that it imports or a data file is saved"
     );
 
-    private Symbol[] Shared => [_note, _dryRun, _force, _allowFailures, _noPlan, _all, _prune, _canary];
+    private Symbol[] Shared => [_note, _dryRun, _force, _allowFailures, _noPlan, _all, _prune];
 
     public static string PathOf(string deployment) => $"/deployments/{ApiPath.Segment(deployment)}";
 
@@ -148,12 +143,6 @@ internal sealed class RolloutCommands
                 [deployment, .. Shared],
                 session => DeployAsync(session, $"{PathOf(session.Get(deployment))}/rollback", new RolloutRequest())
             ),
-            new ClientCommand("promote", "Give a canary version to all keys", [deployment], async session =>
-                session.Print(
-                    await session.Api.PostAsync<Deployment>($"{PathOf(session.Get(deployment))}/promote"),
-                    promoted => $"All keys of {promoted.Name} get version {promoted.Version}."
-                )
-            ),
             JobCommands.DefineStart(
                 "upgrade",
                 "Upgrade the instances that are behind, including passivated ones",
@@ -252,10 +241,7 @@ internal sealed class RolloutCommands
     {
         string title = $"{deployment.Name} version {deployment.Version}";
         string source = deployment.RolledBackTo is > 0 and var earlier ? $", with the source of version {earlier}" : "";
-        string share = deployment.Canary?.Percent is > 0 and var percent
-            ? $"; {percent} % of keys get it until `iridium promote {deployment.Name}`"
-            : "";
-        return deployment.IsNew ? $"Deployed {title}{source}{share}" : $"{title} is up to date{share}";
+        return deployment.IsNew ? $"Deployed {title}{source}" : $"{title} is up to date";
     }
 
     private void PrintWarnings(ClientSession session, IEnumerable<SourceProblem> warnings, string file)
@@ -308,7 +294,6 @@ internal sealed class RolloutCommands
             );
         body = body with
         {
-            CanaryPercent = session.Get(_canary),
             Prune = session.Get(_prune),
             PlanInstances = session.Get(_all) ? int.MaxValue : null,
             Note = session.Get(_note),

@@ -20,7 +20,7 @@ internal sealed class RootHelp(HelpAction standard) : SynchronousCommandLineActi
     private static readonly (string Task, string[] Commands)[] Groups =
     [
         ("Write a script", ["run", "check", "test", "debug", "build", "stubs"]),
-        ("Deploy it", ["deploy", "start", "deployments", "promote", "upgrade", "rollback"]),
+        ("Deploy it", ["deploy", "start", "deployments", "upgrade", "rollback"]),
         ("Send it events", ["publish", "events", "runs", "redeliver", "webhooks", "links"]),
         ("Call it", ["call", "send", "result", "cancel", "query", "pending"]),
         ("Inspect programs", ["ps", "describe", "logs", "history", "files"]),

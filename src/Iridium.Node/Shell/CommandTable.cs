@@ -235,7 +235,7 @@ public static class CommandTable
     public static ImmutableArray<string> ToolCommands { get; } =
     [
         .. (
-            "call cancel delete deploy deployments describe dismiss failures history jobs logs promote ps "
+            "call cancel delete deploy deployments describe dismiss failures history jobs logs ps "
             + "query restore result resume retry rollback send start terminate upgrade"
         ).Split(' '),
     ];

@@ -36,8 +36,6 @@ public sealed class ImportTests : IAsyncLifetime
         ["an image is repeated"] = records => records.Insert(1, records[1]),
         ["a template is missing"] = records => LastProgram(records).Template = new string('0', 64),
         ["version of 'counter/00001' is missing"] = records => records.RemoveAll(record => record.Version is not null),
-        ["stable version of 'counter' is missing"] = records =>
-            records.FindLast(record => record.Version is not null)!.Version.CanaryPercent = 5,
         ["control characters"] = records => LastProgram(records).Name = "counter/\n",
         ["code of another deployment"] = records => LastProgram(records).Name = "other/a",
         ["'counter/00001' exists already earlier"] = records => LastProgram(records).Name = "counter/00001",

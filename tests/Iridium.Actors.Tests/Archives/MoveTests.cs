@@ -46,8 +46,8 @@ public sealed class MoveTests : IDisposable
         await old.GetProgram("shop", "ada").Call("observe", "bob");
         await old.GetProgram("shop", "ada").Call("remind", "later");
         await old.GetProgram("shop", "ada").Call("tenants");
-        var canary = new DeployOptions { CanaryPercent = 1, SkipPlan = true };
-        await old.DeployAsync("shop", TestNode.Source($"{Shop}\nextra = 1", "shop.py"), canary);
+        var unplanned = new DeployOptions { SkipPlan = true };
+        await old.DeployAsync("shop", TestNode.Source($"{Shop}\nextra = 1", "shop.py"), unplanned);
         await source.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxPrograms = 77 });
 
         ImportSummary import = await moved.ImportAsync(await old.ExportAsync(new ExportOptions { Move = true }));
@@ -62,7 +62,7 @@ public sealed class MoveTests : IDisposable
         }
         TenantDescription tenant = (await target.Tenants.GetAsync("globex"))!;
         Assert.Equal((null, 3, 0), (tenant.Limits.MaxPrograms, tenant.Usage.Programs, tenant.Usage.Calls));
-        Assert.Equal(new Canary(1, 1), (await moved.GetDeploymentAsync("shop"))!.Canary);
+        Assert.Equal(2, (await moved.GetDeploymentAsync("shop"))!.Version);
 
         _time.Advance(TimeSpan.FromHours(2));
         Assert.Equal(3, await moved.ResumeImportedAsync(new ResumeOptions { Import = import.Id }));

@@ -573,29 +573,4 @@ public sealed class EventTests : EventTest
 
         Assert.Equal(0, Database.Count("iridium_inbox") + Database.Count("iridium_event"));
     }
-
-    [Theory]
-    [InlineData("'go'")]
-    [InlineData("'go', per='subject'")]
-    public async Task During_a_canary_each_event_gets_the_handlers_of_exactly_one_version(string form)
-    {
-        await StartNodeAsync();
-        const string Source = "@on('go')\ndef old(event): note(f'{event.id} old {info().version}')";
-        await DeployAsync("app", Source);
-        await Client.DeployAsync(
-            "app",
-            new(Prelude + Source.Replace("old", "new").Replace("'go'", form), "app.py"),
-            new DeployOptions { CanaryPercent = 50 }
-        );
-
-        await Task.WhenAll(
-            Enumerable
-                .Range(0, 20)
-                .Select(id => Client.PublishAsync(new IridiumEvent("go") { Id = $"{id}", Subject = $"{id}" }))
-        );
-        await Until(() => Database.Count("iridium_inbox") == 0 && Notes.Count >= 20);
-
-        Assert.Equal(Enumerable.Range(0, 20), Notes.Select(note => int.Parse(note.Split(' ')[0])).Order());
-        Assert.Equal(["new 2", "old 1"], Notes.Select(note => note.Split(' ', 2)[1]).Distinct().Order());
-    }
 }

@@ -134,16 +134,16 @@ public sealed class InboxMachineTests : IInboxHost
 
     private static InboxPage PageOf(int version, params long[] positions)
     {
-        var handlers = new VersionHandlers(version, []);
+        var subscriber = new Subscriber("app", version, []);
         return new InboxPage(
             [
                 .. positions.Select(position => new InboxRow(Ticket.Target, "", InboxKind.Event, position, 0)
                 {
                     Position = position,
-                    Routing = handlers.Hash,
+                    Routing = subscriber.Routing,
                 }),
             ],
-            new Subscriber("app", handlers, handlers, CanaryPercent: 0)
+            subscriber
         );
     }
 

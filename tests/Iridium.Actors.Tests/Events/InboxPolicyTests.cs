@@ -9,24 +9,19 @@ namespace Iridium.Actors.Tests.Events;
 
 public sealed class InboxPolicyTests
 {
-    private const int Percent = 50;
-
-    /// <summary>The event waits at its subject's instance for a handler that the stable version has removed.</summary>
     [Theory]
-    [InlineData(false, "chase")]
-    [InlineData(true, "")]
-    public void A_canary_gives_a_plain_handler_no_event_from_outside_it(bool isPlain, string expected)
+    [InlineData("issued", "chase")]
+    [InlineData("paid", "")]
+    public void An_event_only_waits_for_its_turn_if_its_handler_no_longer_subscribes_to_it(string type, string expected)
     {
-        IEnumerable<string> keys = Enumerable.Range(0, 100).Select(number => $"{number}");
         var waiting = new StoredEvent
         {
             Type = "issued",
             Source = "/desk",
-            Subject = keys.First(key => Rollout.IsInCanary($"app/{key}", Percent)),
-            Id = keys.First(key => !Rollout.IsInCanary($"/desk\n{key}", Percent)),
+            Subject = "7",
+            Id = "1",
         };
-        var added = new Handler("issued", "chase", isPlain ? HandlerKind.Own : HandlerKind.Serial);
-        var subscriber = new Subscriber("app", new(3, [added]), new(2, []), Percent);
+        var subscriber = new Subscriber("app", Version: 2, [new Handler(type, "chase", HandlerKind.Serial)]);
         var target = new ProgramId("acme", $"app/{waiting.Subject}");
         var row = new InboxRow(target, $"{EventRoute.KeyPrefix}{Guid.Empty:N}", InboxKind.Event, Number: 1, Revision: 0)
         {

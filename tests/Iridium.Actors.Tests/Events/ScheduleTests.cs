@@ -117,18 +117,6 @@ public sealed class ScheduleTests : EventTest
     }
 
     [Fact]
-    public async Task A_canary_runs_the_schedules_of_one_version()
-    {
-        await BeginAsync(Hourly("tick"));
-        string source = $"{Prelude}@on(every=600)\ndef often(event): note('often')";
-        await Client.DeployAsync("app", Source(source, "app.py"), new() { CanaryPercent = 1 });
-        await PassAsync(minutes: 60);
-        await NotesAsync("tick");
-
-        Assert.Equal(_start.AddMinutes(70), (await App.PromoteAsync()).NextOccurrence);
-    }
-
-    [Fact]
     public async Task An_occurrence_during_a_move_runs_only_at_the_destination()
     {
         await BeginAsync(Hourly("tick"));

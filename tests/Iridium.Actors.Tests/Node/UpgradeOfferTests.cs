@@ -43,12 +43,12 @@ public sealed class UpgradeOfferTests : TestKit
     {
         const string Tenant = ProgramId.DefaultTenant;
         NodeServices services = node.Services;
-        var rollout = await services.Catalog.FindRolloutAsync(Tenant, "order");
+        var latest = await services.Catalog.FindLatestAsync(Tenant, "order");
         List<ActiveProgram> programs = [];
         for (int number = 0; number < count; number++)
         {
             ProgramId id = node.Client.GetProgram("order", $"{number}").Id;
-            string hash = rollout!.For(id).Template.Hex;
+            string hash = latest!.Template.Hex;
             var template = await services.Catalog.GetTemplateAsync(Tenant, hash);
             var activation = Activation.OfNewProgram(
                 id,

@@ -22,9 +22,7 @@ public sealed class PlanGateTests : IDisposable
         await shop.Call("price", "tea");
         await shop.Call("price", "tea");
 
-        // The only instance is not among the keys of this canary.
-        Assert.False(Actors.Store.Rollout.IsInCanary(shop.Id.Name, 1));
-        foreach (DeployOptions options in (DeployOptions[])[new(), new() { Force = true }, new() { CanaryPercent = 1 }])
+        foreach (DeployOptions options in (DeployOptions[])[new(), new() { Force = true }])
         {
             Assert.Equal(
                 """

@@ -140,24 +140,22 @@ public sealed class RecipeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_pause_a_suspension_and_a_canary_only_delay_the_update()
+    public async Task A_pause_and_a_suspension_only_delay_the_update()
     {
         TestNode node = await StartAsync(1, First);
-        foreach (string tenant in (string[])["active", "canary", "paused", "suspended"])
+        foreach (string tenant in (string[])["active", "paused", "suspended"])
             await InstallAsync(node, tenant);
-        await HandleOf("canary").SetSettingsAsync(Days(3), new() { CanaryPercent = 10 });
         await HandleOf("paused").SetStateAsync(DeploymentState.Paused);
         await node.Tenants.SuspendAsync("suspended");
 
         node = await ReleaseAsync(node, 2, Second);
         await WaitForRolloutAsync(node);
 
-        string[] waiting = ["canary", "paused", "suspended"];
+        string[] waiting = ["paused", "suspended"];
         Assert.Equal(
-            waiting.Select(one => $"{one}: Version 2 follows when its pause or canary ends."),
+            waiting.Select(one => $"{one}: Version 2 follows when its pause ends."),
             await ListBehindAsync(node)
         );
-        await HandleOf("canary").PromoteAsync();
         await HandleOf("paused").SetStateAsync(DeploymentState.Active);
         await node.Tenants.UnsuspendAsync("suspended");
         foreach (string tenant in waiting)

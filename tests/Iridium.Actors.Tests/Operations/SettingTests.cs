@@ -305,13 +305,11 @@ public sealed class SettingTests : EventTest
     }
 
     [Fact]
-    public async Task A_change_during_a_canary_does_not_promote_it()
+    public async Task A_rollback_brings_back_the_default_that_a_change_has_replaced()
     {
         await DeployWithAsync(Days);
-        await App.SetSettingsAsync(Values([("DAYS", 1)]), new() { CanaryPercent = 10 });
+        await SetAsync(("DAYS", 1));
 
-        Assert.Equal(new Canary(10, 1), (await SetAsync(("DAYS", 1))).Canary);
-        Assert.Equal(new Canary(10, 1), (await SetAsync(("DAYS", 2))).Canary);
         Assert.Equal(7, (await App.RollbackAsync()).Settings[0].Value.GetInt32());
     }
 

@@ -4,8 +4,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace Iridium.Actors.Tests.Operations;
 
 /// <summary>
-/// Versions, plans, canaries, rollbacks and restores on a node. The rules of the merge itself are tested with the
-/// compiler.
+/// Versions, plans, rollbacks and restores on a node. The rules of the merge itself are tested with the compiler.
 /// </summary>
 public sealed class UpgradeTests : IDisposable
 {
@@ -164,34 +163,6 @@ public sealed class UpgradeTests : IDisposable
         await DeployAsync(node, Counter(3));
         Assert.Equal(303, await Instance(node, "c").Call<int>("add", 1));
         Assert.Null((await Instance(node, "c").DescribeAsync()).Rejection);
-    }
-
-    [Fact]
-    public async Task A_canary_reaches_the_same_keys_until_it_is_promoted_or_rolled_back()
-    {
-        await using TestTenant tenant = await TestTenant.CreateAsync();
-        await DeployAsync(tenant, Counter(1));
-        await VersionsAsync(20);
-
-        await DeployAsync(tenant, Counter(2), new DeployOptions { CanaryPercent = 30, SkipPlan = true });
-        int[] during = await VersionsAsync(40);
-        Assert.All(during.Chunk(20), half => Assert.InRange(half.Count(version => version == 2), 1, 12));
-        await DeployAsync(tenant, Counter(3), new DeployOptions { CanaryPercent = 30, SkipPlan = true });
-        Assert.Equal(during.Select(version => version == 2 ? 3 : 1), await VersionsAsync(40));
-
-        Assert.Equal(
-            1,
-            (
-                await tenant
-                    .Client.GetDeploymentHandle("counter")
-                    .RollbackAsync(new DeployOptions { SkipPlan = true, CanaryPercent = 50 })
-            ).RolledBackTo
-        );
-        Assert.Null((await tenant.Client.GetDeploymentHandle("counter").PromoteAsync()).Canary);
-        Assert.All(await VersionsAsync(40), version => Assert.Equal(4, version));
-
-        Task<int[]> VersionsAsync(int keys) =>
-            Task.WhenAll(Enumerable.Range(0, keys).Select(key => Instance(tenant, key).Call<int>("version")));
     }
 
     [Fact]

@@ -230,7 +230,7 @@ public sealed class DeletionTests : StoreTest
     }
 
     [Fact]
-    public async Task An_old_version_stays_only_for_its_programs_their_history_or_a_canary()
+    public async Task An_old_version_stays_only_for_its_programs_or_their_history()
     {
         Options.KeptVersions = 2;
         List<DeploymentRecord> versions = [];
@@ -240,13 +240,12 @@ public sealed class DeletionTests : StoreTest
         ProgramRecord leaves = await CreateAsync("cart/leaves", of: versions[1]);
         await Store.Deletions.DeleteProgramAsync(leaves.Instance);
         for (int version = 5; version <= 6; version++)
-            await Store.Deployments.AddAsync(versions[3] with { Version = version, Canary = new Canary(5, 4) });
+            await Store.Deployments.AddAsync(versions[3] with { Version = version });
 
         await SweepAsync(Now);
-        Assert.Equal("1 2 4 5 6", await KeptAsync());
+        Assert.Equal("1 2 5 6", await KeptAsync());
         await SweepAsync(Now.AddDays(6));
-        Assert.Equal("1 2 4 5 6", await KeptAsync());
-        await Store.Deployments.SetCanaryAsync(versions[3] with { Version = 6 }, null, Now);
+        Assert.Equal("1 2 5 6", await KeptAsync());
         await SweepAsync(Now.AddDays(8));
         Assert.Equal("1 5 6", await KeptAsync());
         Assert.Equal(1, Database.Count("iridium_origin"));

@@ -37,7 +37,7 @@ public sealed class SchemaTests : StoreTest
     }
 
     [Theory]
-    [InlineData("ALTER TABLE iridium_deployment DROP COLUMN stable_version")]
+    [InlineData("ALTER TABLE iridium_deployment DROP COLUMN recipe_problem")]
     [InlineData("DROP TABLE iridium_deployment")]
     public async Task A_store_whose_tables_differ_says_what_to_do(string change)
     {

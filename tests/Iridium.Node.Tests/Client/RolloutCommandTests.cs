@@ -82,11 +82,9 @@ public sealed class RolloutCommandTests(DaemonTenant node) : IClassFixture<Daemo
         );
 
         Assert.Equal(
-            "Deployed counter version 4, with the source of version 2; 5 % of keys get it until `iridium "
-                + "promote counter`",
-            await RunAsync("rollback", "counter", "--no-plan", "--canary", "5")
+            "Deployed counter version 4, with the source of version 2",
+            await RunAsync("rollback", "counter", "--no-plan")
         );
-        Assert.Equal("All keys of counter get version 4.", await RunAsync("promote", "counter"));
         Assert.Equal("107", await RunAsync("call", "counter", "add", "1"));
         Assert.Equal(
             "Restored counter. It stays on version 2 until the next deploy.",

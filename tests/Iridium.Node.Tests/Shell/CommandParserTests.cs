@@ -76,7 +76,7 @@ public sealed class CommandParserTests
         "",
         "0: !attach !call !cancel !clear_program !clear_registers !cluster_members !debug !delete !deploy "
             + "!deployments !describe !detach !dismiss !drain !failures !help !history !jobs !join_cluster !kill "
-            + "!load_file !logs !move !program !promote !ps !query !quit !registers !reset !restore !result !resume "
+            + "!load_file !logs !move !program !ps !query !quit !registers !reset !restore !result !resume "
             + "!retry !rollback !send !spawn !start !start_cluster !state !symbols !terminate !trace !upgrade"
     )]
     [InlineData("load", "0:")]

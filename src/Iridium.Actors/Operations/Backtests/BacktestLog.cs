@@ -82,7 +82,7 @@ internal sealed record BacktestLog(string[] Subjects, ILookup<string, EventOutli
             where handler.Times is not null
             let first = latestFirst.FindLast(logged => logged.Header.IsFor(candidate.Template.Deployment, handler))
             let lead = TimeSpan.FromMicroseconds(Math.Max(1, handler.Times!.Interval))
-            select first?.Header.At - lead ?? candidate.Current?.Latest.DeployedAt
+            select first?.Header.At - lead ?? candidate.Current?.DeployedAt
         ).Min();
 
     private static DateTimeOffset Shorten(DateTimeOffset start, DateTimeOffset now, Handler[] handlers)

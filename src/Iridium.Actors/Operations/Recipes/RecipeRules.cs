@@ -76,7 +76,7 @@ internal static class RecipeRules
 
     public static string ExplainWait(Installation due, int version) =>
         due.IsPaused
-            ? $"Version {version} follows when its pause or canary ends."
+            ? $"Version {version} follows when its pause ends."
             : $"The rollout of version {version} has not reached it yet.";
 
     /// <summary>Returns what a rollout counts for an installation that needs no attempt now; otherwise null.</summary>

@@ -20,8 +20,8 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
 {
     private static SqlText Select(string tenant) =>
         $"""
-            SELECT CAST({tenant} AS TEXT) AS tenant, name, version, template, image, deployed_at, canary_percent,
-                stable_version, schedules, recipe_problem, {PauseTable.OfVersion} AS pause,
+            SELECT CAST({tenant} AS TEXT) AS tenant, name, version, template, image, deployed_at, schedules,
+                recipe_problem, {PauseTable.OfVersion} AS pause,
                 {DeploymentStates.Of($"d.tenant", $"d.name")} AS deployment_state
             FROM iridium_deployment d WHERE tenant = {TenantTable.IdOf(tenant)} AND {ImportTable.IsPublished("d")}
             """;
@@ -85,32 +85,9 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
             ("schedules", version.Schedules),
             ("occurs_at", ScheduleState.Parse(version.Schedules).Min(schedule => schedule.Next)),
             ("recipe_offer", version.RecipeVersion > 0 ? (long?)version.RecipeVersion : null),
-            ("canary_percent", version.Canary?.Percent ?? 0),
-            ("stable_version", version.Canary?.StableVersion ?? 0),
         ];
         return $"INSERT INTO iridium_deployment ({columns:names}, imported_by) SELECT {columns:values}, {import}";
     }
-
-    /// <summary>Changes the size of a canary, or with null gives its version to all keys.</summary>
-    /// <returns>False if the version is no longer the latest, or cannot be limited because all keys have it.</returns>
-    public Task<bool> SetCanaryAsync(DeploymentRecord deployment, int? percent, DateTimeOffset now) =>
-        database.WriteAsync("deploy", async transaction =>
-        {
-            if (await TenantTable.LockAsync(transaction, deployment.Tenant) is not { } tenant)
-                return false;
-            SqlText isDeployment = $"tenant = {tenant} AND name = {deployment.Name}";
-            SqlText update = $"""
-                UPDATE iridium_deployment SET canary_percent = {percent ?? 0}
-                WHERE {isDeployment} AND version = {deployment.Version} AND (canary_percent > 0 OR {percent ?? 0} = 0)
-                    AND NOT EXISTS (SELECT 1 FROM iridium_deployment
-                        WHERE {isDeployment} AND version > {deployment.Version})
-                """;
-            if (await transaction.ExecuteAsync(update) == 0)
-                return false;
-            await ScheduleTable.AlignAsync(transaction, tenant, deployment.Name, now);
-            Revisions.Advance(transaction, deployment.Tenant);
-            return true;
-        });
 
     /// <param name="version">Null for the latest.</param>
     public Task<DeploymentRecord?> FindAsync(string tenant, string name, int? version = null) =>
@@ -176,11 +153,9 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
                 JOIN iridium_origin o ON o.id = p.origin WHERE o.deleted_by IS NULL
                 UNION ALL
                 SELECT d.tenant, d.name, d.version, d.template, 0, 0
-                FROM iridium_deployment latest JOIN iridium_deployment d ON d.tenant = latest.tenant
-                    AND d.name = latest.name AND d.version IN (latest.version,
-                        CASE WHEN latest.canary_percent > 0 THEN latest.stable_version END)
+                FROM iridium_deployment d
                 WHERE NOT EXISTS (SELECT 1 FROM iridium_deployment later
-                    WHERE later.tenant = latest.tenant AND later.name = latest.name AND later.version > latest.version)
+                    WHERE later.tenant = d.tenant AND later.name = d.name AND later.version > d.version)
             ) u JOIN iridium_tenant t ON t.id = u.tenant
             WHERE t.deleted_by IS NULL GROUP BY t.name, u.deployment, u.version, u.template, u.old_calls
             """
@@ -219,9 +194,6 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
     public static DeploymentRecord Read(SqlRow row) =>
         row.As<DeploymentRecord>() with
         {
-            Canary = new Canary(row.Int("canary_percent"), row.Int("stable_version")) is { Percent: > 0 } canary
-                ? canary
-                : null,
             State = DeploymentStates.Read(row),
             Schedules = row.TextOrNull("schedules"),
             RecipeProblem = row.DecodedOrNull("recipe_problem"),

@@ -36,9 +36,7 @@ internal sealed record NodeRecipes(string Alias, IReadOnlyList<RecipeVersion> Re
 /// <param name="Offer">The highest version of the recipe that it has, or that it has rejected.</param>
 /// <param name="HasProblem">Whether its latest update has failed.</param>
 /// <param name="RetryAt">When to try that update again; null unless it has failed without a verdict.</param>
-/// <param name="IsPaused">
-/// Whether it or its tenant is paused, or it has a canary. A rollout leaves it for later.
-/// </param>
+/// <param name="IsPaused">Whether it or its tenant is paused. A rollout leaves it for later.</param>
 internal sealed record Installation(
     long TenantId,
     string Tenant,
@@ -60,7 +58,7 @@ internal sealed class RecipeTable(SqlDatabase database)
 {
     /// <summary>A disabled deployment is not paused: it must not start on old code when it is turned on.</summary>
     private static readonly SqlText IsPaused = $"""
-        (d.canary_percent > 0 OR {PauseTable.OfVersion} IS NOT NULL OR {PauseTable.IsSuspended($"d.tenant")}
+        ({PauseTable.OfVersion} IS NOT NULL OR {PauseTable.IsSuspended($"d.tenant")}
             OR {DeploymentStates.Of($"d.tenant", $"d.name")} IS NOT DISTINCT FROM 'paused')
         """;
 

@@ -4,11 +4,10 @@ namespace Iridium.Actors.Store;
 
 /// <summary>Deletes the old versions of deployments that nothing needs.</summary>
 /// <remarks>
-/// The latest <see cref="StoreOptions.KeptVersions"/> always stay, for a rollback. An older one stays while it is a
-/// canary's stable version or a program is on it, and for <see cref="StoreOptions.HistoryRetention"/> after that,
-/// because the debugger and a restore need it for the history of the programs that have left it. It also stays
-/// while a program waits that may have run on it, and as long after that, because a retry of that program's call
-/// replays its history.
+/// The latest <see cref="StoreOptions.KeptVersions"/> always stay, for a rollback. An older one stays while a
+/// program is on it, and for <see cref="StoreOptions.HistoryRetention"/> after that, because the debugger and a restore
+/// need it for the history of the programs that have left it. It also stays while a program waits that may have run on
+/// it, and as long after that, because a retry of that program's call replays its history.
 /// </remarks>
 internal sealed class VersionPruning(SqlDatabase database, DateTimeOffset now, TimeSpan retention)
 {
@@ -86,11 +85,7 @@ internal sealed class VersionPruning(SqlDatabase database, DateTimeOffset now, T
                     THEN 1 ELSE 0 END AS was_used,
                 CASE WHEN {PauseTable.OfVersion} IS NOT NULL OR EXISTS (SELECT 1 {Origins}
                         AND EXISTS (SELECT 1 FROM iridium_program p WHERE p.origin = o.id))
-                    OR version = (SELECT CASE WHEN latest.canary_percent > 0 THEN latest.stable_version END
-                        FROM iridium_deployment latest WHERE latest.tenant = {version.Tenant}
-                        AND latest.name = {version.Name}
-                        ORDER BY latest.version DESC LIMIT 1)
-                        THEN 1 ELSE 0 END AS is_in_use
+                    THEN 1 ELSE 0 END AS is_in_use
             FROM iridium_deployment d WHERE {isVersion} AND check_at IS NOT NULL
             """
         );

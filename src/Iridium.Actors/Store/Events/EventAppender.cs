@@ -7,7 +7,7 @@ namespace Iridium.Actors.Store;
 /// <param name="Generation">That of the store when they were read.</param>
 internal sealed record KnownSubscribers(long Generation, List<Subscriber> All)
 {
-    private readonly int _handlers = All.Sum(one => Math.Max(one.Latest.Handlers.Length, one.Stable.Handlers.Length));
+    private readonly int _handlers = All.Sum(one => one.Handlers.Length);
 
     /// <summary>A revision of the store at which they were current.</summary>
     public long Revision { get; set; }

@@ -56,33 +56,20 @@ internal sealed class EventRouter(SqlDatabase database)
     ) =>
         transaction.Add(
             $"""
-            SELECT d.name, d.version, d.handlers, d.canary_percent, s.version AS stable, s.handlers AS stable_handlers
-            FROM iridium_deployment d LEFT JOIN iridium_deployment s
-                ON d.canary_percent > 0 AND s.tenant = d.tenant AND s.name = d.name AND s.version = d.stable_version
+            SELECT d.name, d.version, d.handlers FROM iridium_deployment d
             WHERE d.tenant = {tenant}
                 AND {SqlText.If(import is null, ImportTable.IsPublished("d"), $"d.imported_by = {import}")}
-                AND {SqlText.If(
-                deployment is null,
-                $"(d.handlers <> '' OR s.handlers <> '')",
-                $"d.name = {deployment}"
-            )}
+                AND {SqlText.If(deployment is null, $"d.handlers <> ''", $"d.name = {deployment}")}
                 AND COALESCE({DeploymentStates.Of($"d.tenant", $"d.name")}, 'active') <> 'disabled'
                 AND d.version = (
                     SELECT MAX(v.version) FROM iridium_deployment v WHERE v.tenant = d.tenant AND v.name = d.name)
             ORDER BY d.name
             """,
-            row =>
-            {
-                VersionHandlers latest = HandlersOf(row, "version", "handlers");
-                return row.LongOrNull("stable") is null
-                    ? new Subscriber(row.Text("name"), latest, latest, CanaryPercent: 0)
-                    : new Subscriber(
-                        row.Text("name"),
-                        latest,
-                        HandlersOf(row, "stable", "stable_handlers"),
-                        row.Int("canary_percent")
-                    );
-            }
+            row => new Subscriber(
+                row.Text("name"),
+                row.Int("version"),
+                [.. Handler.Parse(row.TextOrNull("handlers") ?? "")]
+            )
         );
 
     /// <summary>Adds an event's run and its row for one handler. The transaction must hold the tenant's lock.</summary>
@@ -178,9 +165,6 @@ internal sealed class EventRouter(SqlDatabase database)
     private static SqlText IsOf(string deployment) =>
         $"target >= {deployment} AND target < {deployment + "0"} AND deployment = {deployment}";
 
-    private static VersionHandlers HandlersOf(SqlRow row, string version, string handlers) =>
-        new(row.Int(version), [.. Handler.Parse(row.TextOrNull(handlers) ?? "")]);
-
     /// <remarks>The latest go first, so a queue has no gap if its deletion is given up.</remarks>
     private static async ValueTask<bool> TryCancelAsync(
         SqlTransaction transaction,
@@ -262,8 +246,8 @@ internal sealed class EventRouter(SqlDatabase database)
             if (found.Rows.SingleOrDefault()?.Routing != current.Routing)
                 return false;
             // A plain handler's instance has no state yet, so the event simply gets another one.
-            VersionHandlers? pinned = pin is ({ IsPlain: false }, int version)
-                ? new(version, [.. Handler.Parse(handlers ?? "")])
+            Subscriber? pinned = pin is ({ IsPlain: false }, int version)
+                ? new(current.Deployment, version, [.. Handler.Parse(handlers ?? "")])
                 : null;
             foreach (long number in events)
                 await RerouteAsync(transaction, locked.Rows[0], number, current, pinned, pin?.Route);
@@ -277,7 +261,7 @@ internal sealed class EventRouter(SqlDatabase database)
         long tenant,
         long number,
         Subscriber current,
-        VersionHandlers? pinned,
+        Subscriber? pinned,
         EventRoute? refused
     )
     {
@@ -303,7 +287,7 @@ internal sealed class EventRouter(SqlDatabase database)
         );
         EventRoute[] wanted = current.Route(addressed, salt);
         if (pinned is not null)
-            wanted = Subscriber.Pin(wanted, [.. header.Rows[0].Route(current.Deployment, pinned.Handlers, salt)]);
+            wanted = Subscriber.Pin(wanted, pinned.Route(header.Rows[0], salt));
         EventRoute[] queued = [.. waiting.Select(row => row.Route)];
         EventRoute[] chosen = Subscriber.Reroute(wanted, queued, served);
         if (pinned is null && !addressed.IsOccurrence)
@@ -345,12 +329,11 @@ internal sealed class EventRouter(SqlDatabase database)
 
         bool IsSame(EventRoute old, EventRoute route) =>
             (old.Function, old.IsPlain, old.IsSerial) == (route.Function, route.IsPlain, route.IsSerial)
-            && current.For(old.Target) == current.For(route.Target)
             && !(old.IsPlain && old == refused);
 
         string Explain(EventRoute route) =>
-            pinned is null || pinned.Version == current.For(route.Target).Version
-                ? $"In version {current.For(route.Target).Version}, {route.Function}() no longer subscribes to it."
+            pinned is null || pinned.Version == current.Version
+                ? $"In version {current.Version}, {route.Function}() no longer subscribes to it."
                 : $"Its instance stays on version {pinned.Version}, where {route.Function}() does not subscribe to it.";
     }
 }

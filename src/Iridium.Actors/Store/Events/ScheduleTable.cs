@@ -145,7 +145,7 @@ internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
         ScheduleState[] schedules
     )
     {
-        SqlText isLatest = $"version = {(long?)subscriber?.Latest.Version}";
+        SqlText isLatest = $"version = {(long?)subscriber?.Version}";
         transaction.Add(
             $"""
             UPDATE iridium_deployment AS d

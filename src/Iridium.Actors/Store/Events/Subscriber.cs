@@ -4,24 +4,13 @@ using Iridium.Runtime.Protocol;
 
 namespace Iridium.Actors.Store;
 
-/// <summary>The handlers of one version of a deployment.</summary>
-internal sealed record VersionHandlers(int Version, Handler[] Handlers)
-{
-    public long Hash { get; } = EventRoute.HashOf(Handlers);
-}
-
-/// <summary>Decides which handlers of a deployment get an event. It is pure.</summary>
-/// <param name="Stable">The version outside the canary; <paramref name="Latest"/> if there is no canary.</param>
-internal sealed record Subscriber(string Deployment, VersionHandlers Latest, VersionHandlers Stable, int CanaryPercent)
+/// <summary>Decides which handlers of a deployment's version get an event. It is pure.</summary>
+internal sealed record Subscriber(string Deployment, int Version, Handler[] Handlers)
 {
     /// <summary>Changes whenever an event could get other handlers, but not with a deploy that keeps them.</summary>
-    public long Routing =>
-        CanaryPercent == 0 ? Latest.Hash : unchecked((Latest.Hash * 31 + Stable.Hash) * 101 + CanaryPercent);
+    public long Routing { get; } = EventRoute.HashOf(Handlers);
 
-    public VersionHandlers For(string instance) => Rollout.IsInCanary(instance, CanaryPercent) ? Latest : Stable;
-
-    /// <summary>The schedules that run. During a canary, they are those of the instance without a key.</summary>
-    public Handler[] Schedules => Array.FindAll(For(Deployment).Handlers, handler => handler.Times is not null);
+    public Handler[] Schedules => Array.FindAll(Handlers, handler => handler.Times is not null);
 
     /// <summary>Says from which version a row has its handler. One that must be routed again names none.</summary>
     public EventMark MarkOf(InboxRow row)
@@ -29,41 +18,12 @@ internal sealed record Subscriber(string Deployment, VersionHandlers Latest, Ver
         var mark = new EventMark(row.Position, row.IsSerial) { PublishedAt = row.PublishedAt };
         if (row.Routing != Routing)
             return mark;
-        VersionHandlers version = For(row.Target.Name);
-        return mark with
-        {
-            Version = row.PinnedVersion ?? version.Version,
-            Handlers = row.PinnedVersion is null ? version.Hash : 0,
-        };
+        return mark with { Version = row.PinnedVersion ?? Version, Handlers = row.PinnedVersion is null ? Routing : 0 };
     }
 
-    /// <summary>Returns the calls that take an event to its handlers, which are all of one version.</summary>
-    /// <remarks>
-    /// During a canary, if a handler of either version is per subject, the subject's instance chooses the version.
-    /// Otherwise a handler whose name or form the canary changes would get some events twice, and some not at all.
-    /// </remarks>
+    /// <summary>Returns the calls that take an event to its handlers.</summary>
     /// <inheritdoc cref="StoredEvent.Route" path="/param"/>
-    public EventRoute[] Route(StoredEvent published, long salt)
-    {
-        if (CanaryPercent == 0)
-            return RouteTo(Latest);
-        string? shared = RouteTo(Latest).Concat(RouteTo(Stable)).FirstOrDefault(route => !route.IsPlain)?.Target;
-        // An occurrence is for the version whose schedules run.
-        if (published.IsOccurrence)
-            shared = Deployment;
-        VersionHandlers chosen = For(shared ?? $"{published.Source}\n{published.Id}");
-        return Array.ConvertAll(RouteTo(chosen), ToChosen);
-
-        EventRoute[] RouteTo(VersionHandlers version) => [.. published.Route(Deployment, version.Handlers, salt)];
-
-        EventRoute ToChosen(EventRoute route)
-        {
-            string target = route.Target;
-            for (int suffix = 1; For(target) != chosen; suffix++)
-                target = $"{route.Target}-{suffix}";
-            return route with { Target = target };
-        }
-    }
+    public EventRoute[] Route(StoredEvent published, long salt) => [.. published.Route(Deployment, Handlers, salt)];
 
     /// <summary>Returns the handlers of an event whose instance stays on another version than its deployment.</summary>
     /// <param name="wanted">The handlers of the deployed version. Its plain ones have instances of their own.</param>

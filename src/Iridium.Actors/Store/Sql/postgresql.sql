@@ -238,8 +238,6 @@ CREATE TABLE iridium_deployment (
     template TEXT COLLATE "C" NOT NULL,
     image TEXT COLLATE "C" NOT NULL,
     deployed_at TIMESTAMPTZ NOT NULL,
-    canary_percent BIGINT NOT NULL,         -- While it is above 0, the keys outside the canary get stable_version.
-    stable_version BIGINT NOT NULL,
     check_at TIMESTAMPTZ,                   -- When the sweep next checks whether this old version can be removed.
     unused_since TIMESTAMPTZ,
     awaited_at TIMESTAMPTZ,                 -- When the sweep last found a waiting program that may have run on it.

@@ -240,8 +240,6 @@ CREATE TABLE iridium_deployment (
     template TEXT NOT NULL,
     image TEXT NOT NULL,
     deployed_at TIMESTAMP NOT NULL,
-    canary_percent INTEGER NOT NULL,        -- While it is above 0, the keys outside the canary get stable_version.
-    stable_version INTEGER NOT NULL,
     check_at TIMESTAMP,                     -- When the sweep next checks whether this old version can be removed.
     unused_since TIMESTAMP,
     awaited_at TIMESTAMP,                   -- When the sweep last found a waiting program that may have run on it.

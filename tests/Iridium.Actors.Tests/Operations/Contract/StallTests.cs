@@ -225,18 +225,17 @@ public sealed class StallTests : IDisposable
         await node.DeployAsync("unused", "import desk\ndef f(): return 1");
         await node.DeployAsync("replaced", Source);
         await node.DeployAsync("replaced", "def f(): pass");
-        await node.DeployAsync("canary", Source);
-        await node.Client.DeployAsync("canary", TestNode.Source("x = 1", "c.py"), new() { CanaryPercent = 5 });
+        await node.DeployAsync("idle", Source);
 
         HostContractReport report = await node.Cluster.CheckHostContractAsync(await ContractOfAsync(Second));
 
-        Assert.Equal(5, report.Versions);
+        Assert.Equal(4, report.Versions);
         BreakingChange change = Assert.Single(report.Changes);
         Assert.Equal(
             "desk.note: the new required parameter author breaks 2 deployments, with 2 instances",
             change.Message
         );
-        Assert.Equal(["acme/app", "default/canary"], change.Deployments);
+        Assert.Equal(["acme/app", "default/idle"], change.Deployments);
         Delegate renamed = [FormerName("note")] (string text, int ticket, bool isPublic = true) => "";
         Assert.Empty((await node.Cluster.CheckHostContractAsync(await ContractOfAsync(renamed, "desk.add"))).Changes);
         report = await node.Cluster.CheckHostContractAsync(await ContractOfAsync(First, "desk.add"));

@@ -143,7 +143,8 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
         Assert.Contains(app.Audit, entry =>
             Regex.IsMatch(
                 entry,
-                @"^token \w+ \(test\) from 127.0.0.1, tenant globex: PUT /iridium/deployments/vault -> deploy version 1 of vault: for 100 % of its keys$"
+                @"^token \w+ \(test\) from 127.0.0.1, tenant globex: PUT /iridium/deployments/vault "
+                    + "-> deploy version 1 of vault: deployed$"
             )
         );
     }

@@ -18,7 +18,7 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
     [InlineData(
         IridiumRoles.Deploy,
         "listRecipes installRecipe listBehindRecipe "
-            + "deploy planDeployment planRollback rollback promote upgrade listVersions getRollout listDeployments "
+            + "deploy planDeployment planRollback rollback upgrade listVersions getRollout listDeployments "
             + "describeDeployment getDeploymentOpenApi getStubs getOpenApi listJobs describeJob setJobRate cancelJob "
             + "writeFile writeFileSingleton deleteFile deleteFileSingleton listSecrets setSecret deleteSecret "
             + "listWebhooks describeWebhook setWebhook deleteWebhook checkHostContract getDeploymentState "

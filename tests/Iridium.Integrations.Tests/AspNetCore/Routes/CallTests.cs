@@ -84,20 +84,15 @@ public sealed class CallTests(TestApplication app) : IClassFixture<TestApplicati
     [Fact]
     public async Task Arguments_are_bound_by_the_version_that_runs_the_call()
     {
-        const string Source = "def kind(value: HINT): return type(value).__name__";
+        const string Source = "def kind(value: HINT): return type(value).__name__\n";
+        const string Rejection = "from iridium import migration\n@migration\ndef refuse(old): raise ValueError()";
         await app.Client.DeployAsync("kinds", new ProgramSource(Source.Replace("HINT", "int"), "kinds.py"));
-        Assert.Equal("\"int\"", (await app.SendAsync("POST /call/kinds/0/kind", "[1]")).Is(200).Text);
-        var canary = new DeployOptions { CanaryPercent = 50, SkipPlan = true };
-        await app.Client.DeployAsync("kinds", new ProgramSource(Source.Replace("HINT", "float"), "kinds.py"), canary);
+        Assert.Equal("\"int\"", (await app.SendAsync("POST /call/kinds/old/kind", "[1]")).Is(200).Text);
+        var next = new ProgramSource(Source.Replace("HINT", "float") + Rejection, "kinds.py");
+        await app.Client.DeployAsync("kinds", next, new DeployOptions { SkipPlan = true });
 
-        HashSet<(string Version, string Kind)> seen = [];
-        for (int key = 0; key < 20; key++)
-        {
-            string kind = (await app.SendAsync($"POST /call/kinds/{key}/kind", "[1]")).Is(200).Json.GetString()!;
-            seen.Add(($"{(await app.Client.GetProgram("kinds", $"{key}").DescribeAsync()).Version}", kind));
-        }
-
-        Assert.Equal([("1", "int"), ("2", "float")], seen.Order());
+        Assert.Equal("\"int\"", (await app.SendAsync("POST /call/kinds/old/kind", "[1]")).Is(200).Text);
+        Assert.Equal("\"float\"", (await app.SendAsync("POST /call/kinds/new/kind", "[1]")).Is(200).Text);
     }
 
     [Fact]

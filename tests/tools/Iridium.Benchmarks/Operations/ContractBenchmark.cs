@@ -126,9 +126,8 @@ internal sealed class ContractBenchmark : IBenchmark
             $"""
             INSERT INTO iridium_tenant (id, name) SELECT DISTINCT tenant, 't' || tenant FROM copies;
             INSERT INTO iridium_blob (hash, data) SELECT hash, {withNote} FROM copies;
-            INSERT INTO iridium_deployment (tenant, name, version, template, image, deployed_at, canary_percent,
-                stable_version)
-            SELECT c.tenant, c.name, 1, c.hash, d.image, d.deployed_at, 0, 0 FROM copies c, iridium_deployment d;
+            INSERT INTO iridium_deployment (tenant, name, version, template, image, deployed_at)
+            SELECT c.tenant, c.name, 1, c.hash, d.image, d.deployed_at FROM copies c, iridium_deployment d;
             INSERT INTO iridium_origin (tenant, deployment, version, template, image, kind)
             SELECT c.tenant, c.name, 1, c.hash, o.image, o.kind FROM copies c, iridium_origin o
             WHERE o.deployment = 'model';

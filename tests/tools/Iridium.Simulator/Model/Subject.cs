@@ -4,8 +4,8 @@ namespace Iridium.Simulator.Model;
 /// One state in which a subject of one deployment can be, and what each operation does to it. <see cref="Steps"/> has
 /// what happens by itself. The rules are those of the guide to events; nothing here knows how nodes keep them.
 /// </summary>
-/// <param name="Stable">The version outside the canary; <paramref name="Latest"/> if there is no canary.</param>
-internal sealed record Subject(Timing Timing, bool IsInCanary, Release Latest, Release Stable)
+/// <param name="Deployed">The latest version, which a new instance gets.</param>
+internal sealed record Subject(Timing Timing, Release Deployed)
 {
     public Seq<Event> Log { get; init; } = [];
 
@@ -24,9 +24,6 @@ internal sealed record Subject(Timing Timing, bool IsInCanary, Release Latest, R
     public bool IsPaused { get; init; }
 
     public bool IsDisabled { get; init; }
-
-    /// <summary>The version that a new instance gets.</summary>
-    public Release Deployed => IsInCanary ? Latest : Stable;
 
     /// <summary>The instance as its next event finds it: created, or upgraded if it can be.</summary>
     public Instance Ready =>
@@ -49,12 +46,7 @@ internal sealed record Subject(Timing Timing, bool IsInCanary, Release Latest, R
 
     public Event this[string id] => Log.First(one => one.Id == id);
 
-    /// <summary>During a canary, all handlers of an event are of one version.</summary>
-    public Handler[] HandlersOf(Event logged)
-    {
-        bool isOfInstance = Latest.For(logged).Concat(Stable.For(logged)).Any(one => !one.IsPlain);
-        return ((isOfInstance ? IsInCanary : logged.IsInCanary) ? Latest : Stable).For(logged);
-    }
+    public Handler[] HandlersOf(Event logged) => Deployed.For(logged);
 
     /// <summary>Returns the handler that has taken the place of a run's in the instance; null if none has.</summary>
     public Handler? SuccessorOf(Run run) =>
@@ -73,9 +65,9 @@ internal sealed record Subject(Timing Timing, bool IsInCanary, Release Latest, R
     }
 
     /// <summary>A waiting event is for the deployment, so it also gets the handlers that are added.</summary>
-    public Subject Deploy(Release latest, Release stable)
+    public Subject Deploy(Release release)
     {
-        Subject next = this with { Latest = latest, Stable = stable };
+        Subject next = this with { Deployed = release };
         foreach (Event logged in Log.Where(one => one.IsAddressed))
         {
             (Handler[] before, Handler[] after) = (HandlersOf(logged), next.HandlersOf(logged));
@@ -108,9 +100,9 @@ internal sealed record Subject(Timing Timing, bool IsInCanary, Release Latest, R
             Saved = null,
         };
 
-    public Subject Erase() => new(Timing, IsInCanary, Latest, Stable) { IsPaused = IsPaused, IsDisabled = IsDisabled };
+    public Subject Erase() => new(Timing, Deployed) { IsPaused = IsPaused, IsDisabled = IsDisabled };
 
-    public Subject Restore() => this with { Instance = Saved! with { HeldFrom = Latest.Version } };
+    public Subject Restore() => this with { Instance = Saved! with { HeldFrom = Deployed.Version } };
 
     public Subject Repair() => this with { Log = Log.Change(_ => true, one => one with { IsRepaired = true }) };
 

@@ -47,8 +47,7 @@ internal sealed record Release(int Version, Seq<Handler> Handlers, bool IsReject
 internal readonly record struct Window(TimeSpan Earliest, TimeSpan Latest);
 
 /// <param name="Purposes">Those of the handlers that subscribe to its type.</param>
-/// <param name="IsInCanary">Whether a canary gets it if all its handlers are plain.</param>
-internal sealed record Event(string Id, string Purposes, Act Act, bool IsInCanary)
+internal sealed record Event(string Id, string Purposes, Act Act)
 {
     /// <summary>When it was first published.</summary>
     public Window Published { get; init; }

@@ -1,7 +1,6 @@
 using Iridium.Actors.Operations;
 using Iridium.Simulator.Model;
 using Iridium.Simulator.World;
-using Rollout = Iridium.Actors.Store.Rollout;
 
 namespace Iridium.Simulator.Workloads;
 
@@ -13,8 +12,6 @@ namespace Iridium.Simulator.Workloads;
 /// <param name="name">That of the tenant and of its deployment.</param>
 internal sealed class Customer(Simulation world, Clients clients, string name)
 {
-    private const int CanaryPercent = 50;
-
     /// <summary>The model's states multiply with each waiting handler and each timer.</summary>
     private const int MaxUndecided = 5;
 
@@ -55,12 +52,7 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
         [
             .. from number in Enumerable.Range(Random.Next(9), Random.Pick(1, 1, 2))
             let id = ProgramId.Create(name, name, $"t{number}")
-            select new Ticket(
-                world,
-                id,
-                $"t{number}",
-                new(timing, Rollout.IsInCanary(id.Name, CanaryPercent), first, first)
-            ),
+            select new Ticket(world, id, $"t{number}", new(timing, first)),
         ];
         await PerformAsync($"deploys {first}, expiry {timing.Expiry}", node =>
             ClientOf(node).DeployAsync(name, CustomerScript.SourceOf(first), Options)
@@ -170,8 +162,7 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
         if (!ticket.IsSurely(state => CountUndecided(state) < MaxUndecided))
             return;
         string id = world.Items.Next();
-        bool isInCanary = Rollout.IsInCanary($"/desk\n{id}", CanaryPercent);
-        await PublishAsync(ticket, new Event(id, Random.Pick("a", "a", "ab"), act, isInCanary));
+        await PublishAsync(ticket, new Event(id, Random.Pick("a", "a", "ab"), act));
     }
 
     private Task RepeatAsync(Ticket ticket) =>
@@ -202,37 +193,26 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
         world.Log.Check(isRight, name, $"The receipt of {logged.Id} is wrong.");
     }
 
-    /// <summary>Deploys a change, to all or as a canary, or promotes the canary, or rolls back.</summary>
+    /// <summary>Deploys a change, or rolls back.</summary>
     private async Task DeployAsync(Ticket ticket)
     {
-        (Release latest, Release stable) = (Shared.Latest, Shared.Stable);
-        if (latest != stable && Random.Chance(0.4))
-        {
-            await PerformAsync("promotes", node => DeploymentOn(node).PromoteAsync());
-            ApplyToAll(state => state.Deploy(latest, latest));
-            return;
-        }
+        Release latest = Shared.Deployed;
         bool rollsBack = _releases.Count > 1 && Random.Chance(0.35);
-        bool isCanary = !rollsBack && latest == stable && Random.Chance(0.25);
         Release next = rollsBack
             ? _releases[^2] with
             {
                 Version = latest.Version + 1,
             }
             : CustomerScript.Next(latest, Random, isRejected: _mayBeRejected && Random.Chance(0.4));
-        DeployOptions options = Options with { CanaryPercent = isCanary ? CanaryPercent : null };
-        string canary = isCanary
-            ? $" to {string.Join(", ", _tickets.Select(one => $"{one.Name}: {one.State.IsInCanary}"))}"
-            : "";
         // A second rollback would undo the first, whereas the same source can be deployed twice.
-        await PerformAsync($"{(rollsBack ? "rolls back to" : "deploys")} {next}{canary}", node =>
+        await PerformAsync($"{(rollsBack ? "rolls back to" : "deploys")} {next}", node =>
             rollsBack
             && world.Store.Read($"SELECT MAX(version) FROM iridium_deployment WHERE {OfTenant}", name) < next.Version
-                ? DeploymentOn(node).RollbackAsync(options)
-                : ClientOf(node).DeployAsync(name, CustomerScript.SourceOf(next), options)
+                ? DeploymentOn(node).RollbackAsync(Options)
+                : ClientOf(node).DeployAsync(name, CustomerScript.SourceOf(next), Options)
         );
         _releases.Add(next);
-        ApplyToAll(state => state.Deploy(next, isCanary ? stable : next));
+        ApplyToAll(state => state.Deploy(next));
     }
 
     /// <summary>Events pile up during a pause, which often outlasts the timers that they have preceded.</summary>
@@ -424,7 +404,7 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
 
         // A retry upgrades the program, and the new code must make the same first report.
         bool MayResume(Subject state) =>
-            new[] { state.Latest, state.Stable, state.Ready.Release }.All(one =>
+            new[] { state.Deployed, state.Ready.Release }.All(one =>
                 !one.IsRejected && one.Handlers.Contains(failed.Handler)
             )
             && (
