@@ -13,26 +13,20 @@ public static class IridiumDashboardExtensions
 {
     private static readonly DashboardRoute[] OfOperators =
     [
-        Section("", Overview, "Overview", OverviewPage.RenderAsync),
-        Section("runs", Runs, "Runs", RunsPage.RenderListAsync),
-        Section("events", Events, "Events", EventsPage.RenderAsync),
         Section("failures", Failures, "Failures", FailuresPage.RenderListAsync),
         Section("programs", Programs, "Programs", ProgramsPage.RenderAsync),
-        Section("deployments", Deployments, "Deployments", DeploymentsPage.RenderListAsync),
-        Section("webhooks", DashboardPages.Webhooks, "Webhooks", WebhooksPage.RenderAsync),
         Section("pending", Pending, "Pending", PendingPage.RenderAsync, Read | Approve) with
         {
             Audience = Audience.Both,
         },
         Section("jobs", Jobs, "Jobs", JobsPage.RenderListAsync),
         Section("tenant", Usage, "Usage", TenantPage.RenderAsync),
-        Page("run", Runs, RunsPage.RenderAsync),
         Page("program", Programs, ProgramPage.RenderAsync),
         Page("failure", Failures, FailuresPage.RenderAsync),
         Page("open-failures", Failures, FailuresPage.RenderOpenAsync),
         Page("batch", Jobs, BatchPage.RenderAsync, Operate),
         Page("job", Jobs, JobsPage.RenderAsync),
-        Page("deployment", Deployments, DeploymentsPage.RenderAsync),
+        Page("deployment", Deployments, DeploymentPage.RenderAsync),
         Light(Form("call", Programs | Deployments, ProgramActions.CallAsync, Call)),
         Light(Form("query", Programs, ProgramActions.QueryAsync, Read)),
         Light(Form("input", Programs, ProgramActions.WriteInputAsync, Call)),
@@ -66,12 +60,13 @@ public static class IridiumDashboardExtensions
         Form("settings", Automations, SettingsForm.SaveAsync, Deploy),
         Form("try-repair", Automations | Activity, RepairActions.AskAsync, Operate),
         Form("repair", Automations | Activity, RepairActions.StartAsync, Operate),
+        Form("discard", Activity, WaitingEvents.DiscardAsync, Operate),
         Form("try-redeliver", Automations | Activity, RedeliveryActions.AskAsync, Operate),
         Form("redeliver", Automations | Activity, RedeliveryActions.StartAsync, Operate),
         Form("set-secret", Connections, ConnectionsPage.SetSecretAsync, Deploy),
         Form("delete-secret", Connections, ConnectionsPage.DeleteSecretAsync, Deploy),
-        Form("set-webhook", Connections, WebhooksPage.SetAsync, Deploy),
-        Form("delete-webhook", Connections, WebhooksPage.DeleteAsync, Deploy),
+        Form("set-webhook", Connections, WebhooksView.SetAsync, Deploy),
+        Form("delete-webhook", Connections, WebhooksView.DeleteAsync, Deploy),
     ];
 
     private static readonly DashboardRoute[] OfBoth =
@@ -81,10 +76,9 @@ public static class IridiumDashboardExtensions
         Page("editor", Deployments | Automations, EditorPage.RenderAsync),
         Form("complete", Pending, PendingPage.CompleteAsync, Approve),
         Form("fail", Pending, PendingPage.FailAsync, Approve),
-        Form("discard", Events | Activity, EventsPage.DiscardAsync, Operate),
-        Form("try-retry", Programs | Runs | Activity, RetryActions.TryAsync, Operate),
-        Form("retry", Programs | Runs | Activity, RetryActions.RetryAsync, Operate),
-        Form("dismiss", Programs | Runs | Activity, ProgramActions.DismissAsync, Operate),
+        Form("try-retry", Programs | Activity, RetryActions.TryAsync, Operate),
+        Form("retry", Programs | Activity, RetryActions.RetryAsync, Operate),
+        Form("dismiss", Programs | Activity, ProgramActions.DismissAsync, Operate),
         Form("check", Deployments | Automations, DraftActions.CheckAsync, Deploy),
         Form("try", Deployments | Automations, DraftActions.TryAsync, Deploy),
         Form("test", Deployments | Automations, DraftActions.TestAsync, Deploy),
@@ -94,15 +88,17 @@ public static class IridiumDashboardExtensions
         Form("rollback", Deployments | Automations, RollbackActions.RollBackAsync, Deploy),
     ];
 
+    /// <summary>The navigation has its sections in this order.</summary>
     private static readonly DashboardRoute[] Routes =
     [
-        .. OfOperators,
+        Section("", Overview, "Overview", OverviewPage.RenderAsync),
         .. OfCustomers.Select(route => route with { Audience = Audience.Customers }),
+        .. OfOperators,
         .. OfBoth.Select(route => route with { Audience = Audience.Both }),
     ];
 
     /// <summary>
-    /// Maps the operators' pages, and the three that a user who is bound to a tenant gets: Automations, Activity and
+    /// Maps the dashboard. A user who is bound to a tenant gets three of its pages: Automations, Activity and
     /// Connections. It needs no middleware and no further services.
     /// </summary>
     /// <remarks>
@@ -136,7 +132,7 @@ public static class IridiumDashboardExtensions
             throw new ArgumentException(problem, nameof(options));
         var site = new Site(options, Routes);
         if (!site.Sections.Any())
-            throw new ArgumentException("Pages has no page to start from. Add one, such as Runs.", nameof(options));
+            throw new ArgumentException("Pages has no page to start from. Add one, such as Activity.", nameof(options));
         // Nothing is created before the first visit, so that the host starts as fast as without a dashboard.
         var pipeline = new Lazy<Pipeline>(() => new Pipeline(services, site));
         RouteGroupBuilder group = endpoints.MapGroup(prefix).ExcludeFromDescription();

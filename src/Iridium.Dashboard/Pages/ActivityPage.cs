@@ -23,7 +23,17 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
 
     private const int MaxDataLength = 20_000;
 
-    private static readonly RunStatus?[] Statuses = [null, RunStatus.Failed, RunStatus.Waiting, RunStatus.Queued];
+    /// <summary>The statuses that the filter offers.</summary>
+    private RunStatus?[] Statuses =>
+        visit.SeesCluster
+            ? [null, .. Enum.GetValues<RunStatus>()]
+            : [null, RunStatus.Failed, RunStatus.Waiting, RunStatus.Queued];
+
+    /// <summary>Whether the list is limited to one automation or program.</summary>
+    private bool IsScoped => (visit.Text("automation") ?? visit.Text("program")) is not null;
+
+    /// <summary>Whether an operator has asked for the tenant's calls and timers too.</summary>
+    private bool ListsAllRuns => visit.Text("show") == "runs";
 
     public static async Task<Html> RenderAsync(Visit visit)
     {
@@ -55,7 +65,8 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
         bool isTimeline = (subject ?? visit.Text("event") ?? visit.Text("run")) is not null;
         Html body =
             isTimeline ? await TimelineAsync(subject)
-            : status is null && visit.Text("automation") is null ? await LatestEventsAsync()
+            : status == RunStatus.Queued ? await WaitingEventsAsync()
+            : status is null && !IsScoped && !ListsAllRuns ? await LatestEventsAsync()
             : await LatestRunsAsync(status);
         string? name = isTimeline
             ? Invisible.Escape(subject ?? (visit.Text("run") is null ? "One event" : "One run"))
@@ -99,22 +110,31 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
         Html options = Each(automations, one =>
             $"""<option value="{one.Name}" {When(one.Name == automation, $"selected")}>{TitleOf(one.Name)}</option>"""
         );
-        Html chips = Each(Statuses, status => $"""
-                <a class="chip" href="{visit.LinkWith(("status", status))}"
-                  aria-current="{status == chosen}">{status?.ToString() ?? "All"}</a>
-                """);
-        Html repair =
-            chosen == RunStatus.Failed && automation is not null
-                ? await RepairActions.RenderButtonsAsync(visit, automation)
-                : None;
+        Html chips = Each(Statuses, status =>
+            status is null && visit.SeesCluster && !IsScoped
+                ? $"{Chip("Events", null, null)}{Chip("All runs", null, "runs")}"
+                : Chip(status?.ToString() ?? "All", status, null)
+        );
+        Html actions = chosen switch
+        {
+            RunStatus.Failed when automation is not null => await RepairActions.RenderButtonsAsync(visit, automation),
+            RunStatus.Queued => WaitingEvents.RenderDiscardButton(visit),
+            _ => None,
+        };
         return $"""
             <div>{await DecisionsAsync()}</div>
             <div class="row totals"><form action="activity" data-filter>
               <select name="automation" aria-label="Automation">
               <option value="">All automations</option>{options}</select>
               <input type="hidden" name="status" value="{chosen}">{Tenant}</form>
-              <div class="chips">{chips}</div><div class="row end grow">{repair}</div></div>
+              <div class="chips">{ScopeChip(visit)}{chips}</div><div class="row end grow">{actions}</div></div>
             """;
+
+        Html Chip(string text, RunStatus? status, string? show) =>
+            $"""
+                <a class="chip" href="{visit.LinkWith(("status", status), ("show", show))}"
+                  aria-current="{status == chosen && show == visit.Text("show")}">{text}</a>
+                """;
     }
 
     /// <summary>Points to the calls that wait for this user's decision.</summary>
@@ -170,16 +190,49 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
         );
     }
 
+    private async Task<Html> WaitingEventsAsync()
+    {
+        List<LoggedEvent> events = await WaitingEvents
+            .ListAsync(visit, visit.Number("after") ?? 0)
+            .Take(ShortPageSize + 1)
+            .ToListAsync(visit.Cancellation);
+        Html rows = Each(events.Take(ShortPageSize), one =>
+        {
+            string automation = one.Program!.Split('/')[0];
+            Html outcome = $"""
+                <div>{Status(RunStatus.Queued)} {TitleOf(automation)}
+                  <span class="muted">because {ObstacleOf(one, automation, one.Program)}</span></div>
+                """;
+            return Row(
+                one.Number,
+                visit.Link("activity", ("event", one.Id)),
+                HeadlineOf(one),
+                outcome,
+                one.PublishedAt
+            );
+        });
+        return List(
+            rows,
+            $"There are no queued runs.",
+            "after",
+            events.Count > ShortPageSize ? events[^2].Number : null
+        );
+    }
+
     private async Task<Html> LatestRunsAsync(RunStatus? status)
     {
-        var query = new RunSelection(ShortPageSize + 1, visit.Text("automation"), Status: status)
+        string? program = visit.Text("program");
+        var query = new RunSelection(ShortPageSize + 1, visit.Text("automation"), program, status)
         {
             From = visit.Number("from"),
         };
         ListedRun[] runs = await visit.Client.Runs.ListAsync(query, visit.Cancellation);
         Html rows = Each(runs.Take(ShortPageSize), run =>
-            Row(run.Number, RunView.LinkTo(visit, run), RunView.CauseOf(run), Brief(run), run.Run.StartedAt)
-        );
+        {
+            // All runs of a subject's program would lead to the same timeline.
+            string link = program is null ? RunView.LinkTo(visit, run) : visit.Link("activity", ("run", run.Number));
+            return Row(run.Number, link, RunView.CauseOf(run), Brief(run), run.Run.StartedAt);
+        });
         return List(
             rows,
             $"There are no {status?.ToString().ToLowerInvariant()} runs.",
@@ -202,7 +255,7 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
 
     private Html Brief(ListedRun run) =>
         $"""
-            <div class="clip">{RunsPage.StatusOf(run.Run.Status)} {TitleOf(run.Deployment)}
+            <div class="clip">{Status(run.Run.Status)} {TitleOf(run.Deployment)}
               <span class="muted">{RunView.SummaryOf(visit, run)}</span></div>
             """;
 
@@ -324,7 +377,13 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
             return $"""<li class="run row silence"><span class="grow muted">{why.Text}</span>{action}</li>""";
         });
         Html outcomes = Each(runs, run =>
-            RunView.Render(visit, run, TitleOf(run.Deployment), ObstacleOf(logged, run), isOvertaken(run))
+            RunView.Render(
+                visit,
+                run,
+                TitleOf(run.Deployment),
+                ObstacleOf(logged, run.Deployment, run.Program),
+                isOvertaken(run)
+            )
         );
         return Entry(
             $"event {logged.Number}",
@@ -343,10 +402,10 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
             """;
 
     /// <summary>The log has the reason of an event's first queued run only.</summary>
-    private string? ObstacleOf(LoggedEvent logged, ListedRun run) =>
-        automations.Find(one => one.Name == run.Deployment) is { State: DeploymentState.Paused }
+    private string? ObstacleOf(LoggedEvent logged, string automation, string program) =>
+        automations.Find(one => one.Name == automation) is { State: DeploymentState.Paused }
             ? "the automation is paused"
-        : logged.Program == run.Program ? visit.Wording.Of(logged)
+        : logged.Program == program ? visit.Wording.Of(logged)
         : null;
 
     /// <summary>Says why the automations that subscribe to an event have no run for it, or that none does.</summary>

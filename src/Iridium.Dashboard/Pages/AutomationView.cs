@@ -50,7 +50,7 @@ internal sealed record AutomationView(
         Html lastRun = last is null
             ? Muted("Never")
             : $"""
-                <a href="{RunView.LinkTo(Visit, last)}">{RunsPage.StatusOf(last.Run.Status)}</a>
+                <a href="{RunView.LinkTo(Visit, last)}">{Status(last.Run.Status)}</a>
                   {Time(last.Run.StartedAt)}
                 """;
         Html facts = $"""
@@ -70,6 +70,7 @@ internal sealed record AutomationView(
                 {(hasSettings ? LinkButton(page, "Settings", "small") : None)}
                 {When(!isListed && automation.Recipe is null, RecipeButton(automation, "Use the recipe…"))}
                 {LinkButton(Visit.Link("activity", ("automation", name)), "Activity", "small")}
+                {When(Visit.SeesCluster, LinkButton(Visit.Link("deployment", ("name", name)), "Details", "small"))}
                 {LinkButton(Visit.Link("editor", ("name", name)), edit, "small")}</div></header>
               {When(about is [_, ..], $"<p>{about}</p>")}<dl class="facts">{facts}</dl><div>{settings}</div>
               <div class="problems">{await FailuresAsync(automation)}{RunningJobs(name)}

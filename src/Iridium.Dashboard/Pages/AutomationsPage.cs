@@ -95,7 +95,7 @@ internal static class AutomationsPage
         Html rows = Each(runs, run => $"""
                 <li data-path="{run.Number}"><a href="{RunView.LinkTo(visit, run)}">
                   <span class="grow clip">{RunView.CauseOf(run)}</span>
-                    {RunsPage.StatusOf(run.Run.Status)}{Time(run.Run.StartedAt)}</a></li>
+                    {Status(run.Run.Status)}{Time(run.Run.StartedAt)}</a></li>
                 """);
         return Card(
             "Recent runs",

@@ -33,7 +33,7 @@ internal static class ConnectionsPage
               {SecretForm(visit, secrets.FirstOrDefault(one => one.Name == visit.Text("secret")))}</section>
             <div class="heading"><h2>Webhooks</h2>
               <p class="muted">Addresses at which other services send you events.</p></div>
-            {await WebhooksPage.RenderCardAsync(visit)}
+            {await WebhooksView.RenderAsync(visit)}
             <div class="heading"><h2>Hosts that scripts can reach</h2>
               <p class="muted">A request to any other host fails. Ask your administrator to allow one.</p></div>
             <section class="card" id="hosts">{Hosts(grants)}</section>

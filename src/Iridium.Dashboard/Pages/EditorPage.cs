@@ -23,20 +23,7 @@ internal static class EditorPage
         "This is a recipe. If you deploy a change to its code, it becomes your own, and no longer gets the recipe's "
         + "updates. Changing a setting does not do that.";
 
-    private const string Template = """"
-        """A counter. Its variables are its state, and its functions are its messages."""
-
-        total = 0
-
-
-        def add(amount: int = 1) -> int:
-            global total
-            total += amount
-            return total
-
-        """";
-
-    /// <summary>The console's first script if the product declares no events.</summary>
+    /// <summary>The first script if the product declares no events.</summary>
     private const string Schedule = """
         from iridium import on
 
@@ -53,12 +40,12 @@ internal static class EditorPage
         string? name = visit.Text("name");
         IReadOnlyList<PythonModule> modules = await visit.Client.GetStubsAsync(visit.Cancellation);
         IReadOnlyList<EventDeclaration> declared = visit.Client.ListEventTypes();
-        (string list, string item) = visit.IsConsole ? ("automations", "automation") : ("deployments", "deployment");
+        string item = visit.IsConsole ? "automation" : "deployment";
         (int version, ProgramSource source) = await Draft.LoadOriginalAsync(visit)
             ?? (0, new ProgramSource(TemplateFor(visit, declared), $"{name ?? "main"}.py"));
         (string, object?)[] target = [("name", name), ("version", version)];
-        string parent = version == 0 ? visit.Link(list) : visit.Link(item, ("name", name));
-        string parentTitle = name ?? (visit.IsConsole ? "Automations" : "Deployments");
+        string parent = version == 0 ? visit.Link("automations") : visit.Link(item, ("name", name));
+        string parentTitle = name ?? "Automations";
         if (visit.IsConsole && name is not null)
             parentTitle = await AutomationView.ReadTitleAsync(visit, name);
         Html stubs = Each(modules, stub => Text("data-stub", stub.File, stub.Text));
@@ -92,7 +79,7 @@ internal static class EditorPage
             <script defer src="{Assets.Link("completion.js")}"></script>
             <script defer src="{Assets.Link("editor.js")}"></script>
             """;
-        return Layout.Render(visit, name is null ? $"New {item}" : $"Edit {name}", list, content);
+        return Layout.Render(visit, name is null ? $"New {item}" : $"Edit {name}", "automations", content);
     }
 
     /// <summary>
@@ -101,9 +88,7 @@ internal static class EditorPage
     private static string TemplateFor(Visit visit, IReadOnlyList<EventDeclaration> declared)
     {
         if (visit.Text("event") is not { } type)
-            return declared is [var first, ..] ? first.FirstScript
-                : visit.IsConsole ? Schedule
-                : Template;
+            return declared is [var first, ..] ? first.FirstScript : Schedule;
         return EventNames.IsType(type)
             ? FirstScripts.For(type, visit.Client.HostFunctions)
             : throw new BadHttpRequestException("'event' must be one type of events, such as invoice.paid.");

@@ -135,7 +135,7 @@ internal static class FailuresPage
         Html tenant
     )
     {
-        Html settled = await RunsPage.SettledBadgeAsync(visit, group.LastProgram, group.LastAt);
+        Html settled = await RunView.SettledBadgeAsync(visit, group.LastProgram, group.LastAt);
         Html before = FixedBadge(group, current);
         string link = visit.Link("failure", ("id", group.Id), ("since", period.Text));
         Html last = When(group.LastProgram.Length > 0, $" in {ProgramLink(visit, group.LastProgram)}");

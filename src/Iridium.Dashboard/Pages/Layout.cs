@@ -79,15 +79,8 @@ internal static class Layout
 
     private static Html Navigation(Visit visit, string? section)
     {
-        bool isConsole = visit.IsConsole || (visit.Caller.IsBound && visit.Site.HasConsole);
-        Html links = Each(visit.Site.SectionsOf(isConsole), one =>
+        Html links = Each(visit.Site.SectionsOf(visit.Caller), one =>
             $"""<a href="{visit.Address(one.Path)}" aria-current="{one.Path == section}">{one.Title}</a>"""
-        );
-        DashboardRoute? other = visit.SeesCluster ? visit.Site.SectionsOf(!isConsole).FirstOrDefault() : null;
-        string otherTitle = isConsole ? "Operations" : "Automations";
-        Html otherView = When(
-            other is not null,
-            $"""<a class="button" id="view" href="{visit.Address(other!.Path)}">{otherTitle}</a>"""
         );
         Html signOut = When(
             TokenSignIn.IsSignedIn(visit.Context),
@@ -99,7 +92,7 @@ internal static class Layout
         return $"""
             <nav aria-label="Sections">{links}</nav>
             {When(visit.IsReadOnly, $"""<span class="badge">Read-only</span>""")}
-            {otherView}{TenantChoice(visit)}
+            {TenantChoice(visit)}
             {signOut}
             """;
     }

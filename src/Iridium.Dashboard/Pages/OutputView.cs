@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Iridium.Actors.Store;
 using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
@@ -11,13 +10,12 @@ internal static partial class OutputView
     /// <summary>The characters on one page.</summary>
     private const int PageSize = 16_000;
 
-    /// <param name="run">If not null, only what the program has printed during this run is shown.</param>
-    public static async Task<Html> RenderAsync(Visit visit, ProgramDescription program, ListedRun? run = null)
+    public static async Task<Html> RenderAsync(Visit visit, ProgramDescription program)
     {
         long? until = visit.Number("output");
         (List<OutputChunk> page, bool hasEarlier) =
             program.IsDurable || program.Node is not null
-                ? await ReadAsync(visit, run?.Run.OutputStart ?? 0, until ?? run?.Run.OutputEnd ?? long.MaxValue)
+                ? await ReadAsync(visit, until ?? long.MaxValue)
                 : ([], false);
         Html entries = Each(ToEntries(page), entry => $"""
                 <pre class="log" data-at="{entry.Time.UtcDateTime:O}"
@@ -26,10 +24,7 @@ internal static partial class OutputView
         Html earlier = hasEarlier ? SoftButton(visit.LinkWith(("output", page[0].Offset)), "Earlier") : None;
         Html latest = until is null ? None : SoftButton(visit.LinkWith(("output", null)), "Latest");
         return Card(
-            // Output has no mark of its call, and other runs of the instance go on while this one waits.
-            run is null
-                ? "Output"
-                : "The instance's output during this run",
+            "Output",
             entries.IsEmpty
                 ? Empty($"What the program prints or logs appears here.")
                 : $"""<div class="output" tabindex="0"><div>{entries}</div></div>""",
@@ -37,11 +32,11 @@ internal static partial class OutputView
         );
     }
 
-    private static async Task<(List<OutputChunk> Page, bool HasEarlier)> ReadAsync(Visit visit, long from, long until)
+    private static async Task<(List<OutputChunk> Page, bool HasEarlier)> ReadAsync(Visit visit, long until)
     {
         Queue<OutputChunk> latest = [];
         long? first = null;
-        await foreach (OutputChunk chunk in visit.Program.ReadOutputAsync(from, follow: false, visit.Cancellation))
+        await foreach (OutputChunk chunk in visit.Program.ReadOutputAsync(0, follow: false, visit.Cancellation))
         {
             if (chunk.Offset >= until)
                 break;

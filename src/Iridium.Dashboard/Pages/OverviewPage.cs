@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Iridium.Palladium.Errors;
 using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
@@ -6,6 +7,9 @@ namespace Iridium.Dashboard.Pages;
 /// <summary>The calls and failures of a period, for one tenant or for all, and the nodes.</summary>
 internal static class OverviewPage
 {
+    /// <summary>Keeps the notice short when many different calls and events are rejected.</summary>
+    private const int ShownRejections = 5;
+
     /// <summary>Keeps the card brief. The failures page lists the other groups.</summary>
     private const int ShownFailures = 6;
 
@@ -34,7 +38,9 @@ internal static class OverviewPage
         Html body;
         try
         {
-            Html problems = isAll ? None : await EventsPage.RenderProblemsAsync(visit, period.Since, activity);
+            Html problems = isAll
+                ? None
+                : $"{Rejections(visit, period, activity)}{await WaitingEvents.RenderNoticeAsync(visit)}";
             body = isAll ? await AllTenantsAsync(visit, period) : await TenantAsync(visit, period, live, recent);
             body = $"<div>{problems}</div>{body}";
         }
@@ -172,6 +178,24 @@ internal static class OverviewPage
               <span class="clip error">{visit.Wording.Of(recent.Failure)}</span></span>{Time(recent.Failure.Time)}</li>
             """;
 
+    /// <summary>Renders a notice of the calls and events that have been rejected in the period.</summary>
+    private static Html Rejections(Visit visit, Period period, IEnumerable<NodeActivity> activity)
+    {
+        IEnumerable<IGrouping<string, RecentRejection>> rejected = activity
+            .SelectMany(node => node.Rejections)
+            .Where(one => one.LastAt >= period.Since)
+            .OrderByDescending(one => one.LastAt)
+            .GroupBy(one => one.What);
+        Html rows = Each(rejected.Take(ShownRejections), same => $"""
+                <li>{Invisible.Escape(same.Key)}: {Count(same.Sum(one => one.Count), "time")}, most recently
+                  {Time(same.First().LastAt)}. {Invisible.Escape(visit.Wording.Of(same.First().Reason))}</li>
+                """);
+        return When(
+            !rows.IsEmpty,
+            $"""<div class="notice bad" id="rejected"><strong>Rejected</strong><ul>{rows}</ul></div>"""
+        );
+    }
+
     private static async Task<Html> DeploymentsAsync(Visit visit)
     {
         List<Deployment> first = await visit
@@ -186,7 +210,7 @@ internal static class OverviewPage
         return Card(
             "Deployments",
             rows.IsEmpty ? Empty($"Nothing is deployed yet.{hint}") : $"""<ul class="list">{rows}</ul>""",
-            first.Count > ShownDeployments ? LinkButton(visit.Link("deployments"), "Show all", "small")
+            first.Count > ShownDeployments ? LinkButton(visit.Link("automations"), "Show all", "small")
                 : visit.Can(IridiumRoles.Deploy) ? LinkButton(visit.Link("editor"), "New", "small")
                 : None
         );

@@ -100,6 +100,19 @@ internal static class Parts
 
     public static Html Status(ProgramStatus status) => Badge($"{status}", ToneOf(status));
 
+    public static Html Status(RunStatus status) =>
+        Badge(
+            $"{status}",
+            status switch
+            {
+                RunStatus.Succeeded => "good",
+                RunStatus.Running => "info",
+                RunStatus.Waiting => "warn",
+                RunStatus.Failed => "bad",
+                _ => "",
+            }
+        );
+
     public static string ToneOf(ProgramStatus status) =>
         status switch
         {
@@ -218,10 +231,6 @@ internal static class Parts
     /// <param name="link">The page without this filter.</param>
     public static Html FilterChip(string link, string text) =>
         $"""<a class="chip" aria-current="true" href="{link}" title="Remove this filter">{text} ×</a>""";
-
-    /// <summary>The parameters that limit a list to one deployment or program.</summary>
-    public static (string, object?)[] ScopeOf(Visit visit) =>
-        [("deployment", visit.Text("deployment")), ("program", visit.Text("program"))];
 
     public static Html ScopeChip(Visit visit) =>
         (visit.Text("program") ?? visit.Text("deployment")) is { } scope

@@ -50,7 +50,7 @@ internal static class ProgramActions
         Html delete = Button(visit.Link("delete", id), "Delete", question, "danger");
         return $"""
             {(program.IsDurable ? LinkButton(visit.Link("debug", id), "Debug", "primary") : None)}
-            {(program.IsDurable ? LinkButton(visit.Link("runs", ("program", id.Name)), "Runs") : None)}
+            {(program.IsDurable ? LinkButton(visit.Link("activity", ("program", id.Name)), "Runs") : None)}
             {move}
             {(canOperate ? ResumeButtons(visit, program) : None)}
             {RetryActions.RenderButtons(visit, program)}
@@ -60,7 +60,7 @@ internal static class ProgramActions
             """;
     }
 
-    public static Html DismissButton(Visit visit, ProgramDescription program) =>
+    private static Html DismissButton(Visit visit, ProgramDescription program) =>
         visit.Can(IridiumRoles.Operate) && program is { OpenFailures: > 0, Id: var id }
             ? Button(visit.Link("dismiss", id), "Dismiss", $"Mark the failures of {id.Name} as dealt with?")
             : None;

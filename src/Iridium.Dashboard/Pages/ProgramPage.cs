@@ -43,7 +43,7 @@ internal static class ProgramPage
             if (program.LastFailure is not null)
                 laterVersion = await FindLaterVersionAsync(visit, program.Id, program.LastFailure);
             if (program is { LastFailure: not null, IsDurable: true })
-                settled = await RunsPage.SettledBadgeAsync(visit, program.Id.Name, program.LastFailure.Time);
+                settled = await RunView.SettledBadgeAsync(visit, program.Id.Name, program.LastFailure.Time);
         }
         catch (IridiumException unreadable)
         {

@@ -61,7 +61,7 @@ internal sealed class ProgramsPage(Visit visit)
         Html empty = _filter.IsEmpty
             ? $"""
                 There are no programs yet.
-                <a href="{visit.Link("deployments")}">Deploy a module</a>; its first call creates an instance.
+                <a href="{visit.Link("editor")}">Deploy a module</a>; its first call creates an instance.
                 """
             : (Html)$"""No program matches. <a href="{visit.Link("programs")}">Clear the filters</a>.""";
         return $"{Listing(programs, empty)}{pager}";

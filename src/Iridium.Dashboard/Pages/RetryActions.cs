@@ -8,13 +8,12 @@ namespace Iridium.Dashboard.Pages;
 /// </summary>
 internal static class RetryActions
 {
-    /// <param name="run">The key of the run to retry; null for the latest failure.</param>
-    public static Html RenderButtons(Visit visit, ProgramDescription program, long? run = null)
+    public static Html RenderButtons(Visit visit, ProgramDescription program)
     {
         bool mayRetry = visit.Can(IridiumRoles.Operate) && program is { IsDurable: true, HasEnded: false };
         bool hasFailed = program is { OpenFailures: > 0 } or { LastFailure.Type: "CancelledError", WaitingAt: null };
-        bool waits = run is null && program is { Kind: ProgramKind.Service, WaitingAt: not null };
-        Html retry = Button(visit.Link("try-retry", program.Id, ("run", ~run)), "Retry…");
+        bool waits = program is { Kind: ProgramKind.Service, WaitingAt: not null };
+        Html retry = Button(visit.Link("try-retry", program.Id), "Retry…");
         Html move = Button(visit.Link("try-retry", program.Id, ("move", 1)), "Use new code…");
         return When(mayRetry, $"{(hasFailed ? retry : None)}{(waits ? move : None)}");
     }

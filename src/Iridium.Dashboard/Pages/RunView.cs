@@ -71,10 +71,11 @@ internal static class RunView
         return $"""
             <li class="run" data-path="{listed.Number}"><div class="row">
               <a class="name" href="{visit.Link("automation", ("name", listed.Deployment))}">{title}</a>
-              <code class="muted">{run.Cause.Function}()</code>{RunsPage.StatusOf(run.Status)}
+              <code class="muted">{run.Cause.Function}()</code>{Status(run.Status)}
               <div class="row end grow">{Buttons(visit, listed, title, isOvertaken)}</div></div>
               <div>{steps}</div><div>{OutcomeOf(visit, listed, obstacle)}
-                {When(isOvertaken && run.Status == RunStatus.Failed, $"<p class=\"muted\">{Overtaken}</p>")}</div></li>
+                {When(isOvertaken && run.Status == RunStatus.Failed, $"<p class=\"muted\">{Overtaken}</p>")}</div>
+              {When(visit.SeesCluster, Details(visit, listed))}</li>
             """;
     }
 
@@ -128,6 +129,18 @@ internal static class RunView
             """;
     }
 
+    /// <summary>Says whether a program's latest failure has been retried or dismissed.</summary>
+    /// <param name="failedAt">The time of that failure. One of a background task has no run, and gets no badge.</param>
+    public static async Task<Html> SettledBadgeAsync(Visit visit, string program, DateTimeOffset failedAt)
+    {
+        var query = new RunSelection(1, Program: program) { HasFailed = true };
+        ListedRun[] latest = program.Length == 0 ? [] : await visit.Client.Runs.ListAsync(query, visit.Cancellation);
+        // A group dates a failure by the end of its step, which is a little later than the program's own time.
+        return latest is [{ Run: { Status: not RunStatus.Failed } run }] && run.EndedAt > failedAt.AddSeconds(-5)
+            ? Status(run.Status)
+            : None;
+    }
+
     /// <summary>Says in a few words why a run has not succeeded; empty if it has.</summary>
     public static Html SummaryOf(Visit visit, ListedRun listed) =>
         listed switch
@@ -145,6 +158,22 @@ internal static class RunView
             : visit.Wording.OfService(run.Outcome);
 
     public static bool HasStarted(ListedRun run) => run.Run.Cause is not { Trigger: "Event", Call: "" };
+
+    /// <summary>Renders what only an operator needs of a run.</summary>
+    private static Html Details(Visit visit, ListedRun listed)
+    {
+        ProgramRun run = listed.Run;
+        string name = Invisible.Escape(listed.Program);
+        Html instance = HasStarted(listed) ? Anchor(visit.Link("program", ("name", listed.Program)), name) : $"{name}";
+        Html input = When(
+            run.Cause.Input.Length > 0,
+            Fact(run.Cause.EventType.Length > 0 ? "Data" : "Arguments", Invisible.Escape(run.Cause.Input))
+        );
+        return $"""
+            <details class="data"><summary>Details</summary><dl class="facts">{Fact("Instance", instance)}
+              {Fact("Duration", Duration((run.EndedAt ?? DateTimeOffset.UtcNow) - run.StartedAt))}{input}</dl></details>
+            """;
+    }
 
     private static Html Step(Visit visit, RunStep step)
     {

@@ -63,20 +63,18 @@ internal sealed partial class Site(IridiumDashboardOptions options, DashboardRou
 
     public ActivityCache Activity { get; } = new();
 
-    /// <summary>The entries of the navigation.</summary>
     public IEnumerable<DashboardRoute> Sections => routes.Where(route => route.Title is not null && IsShown(route));
 
     public DashboardRoute this[string path] => _routes[path];
 
-    public bool HasConsole => SectionsOf(isConsole: true).Any();
+    public bool HasConsole => Sections.Any(route => route.Audience == Audience.Customers);
 
-    /// <summary>Returns the entries of the customers' or the operators' navigation.</summary>
-    public IEnumerable<DashboardRoute> SectionsOf(bool isConsole) =>
-        Sections.Where(route => route.Audience == Audience.Customers == isConsole);
+    /// <summary>Returns a caller's navigation. A customer's has only the console, if there is one.</summary>
+    public IEnumerable<DashboardRoute> SectionsOf(IridiumCaller caller) =>
+        caller.IsBound && HasConsole ? Sections.Where(route => route.Audience == Audience.Customers) : Sections;
 
     /// <summary>Returns the page at which a caller starts.</summary>
-    public DashboardRoute HomeOf(IridiumCaller caller) =>
-        SectionsOf(isConsole: caller.IsBound).FirstOrDefault() ?? Sections.First();
+    public DashboardRoute HomeOf(IridiumCaller caller) => SectionsOf(caller).First();
 
     /// <remarks>The root always exists. Without the overview, it leads to the first section.</remarks>
     public bool Has(string path) => path.Length == 0 || IsShown(_routes[path]);

@@ -43,7 +43,7 @@ internal sealed record Visit(
         };
 
     /// <summary>Every error that a page shows goes through this.</summary>
-    public Wording Wording => field ??= new Wording(isForOperator: SeesCluster && !IsConsole, IsConsole);
+    public Wording Wording => field ??= new Wording(isForOperator: SeesCluster, IsConsole);
 
     /// <summary>The program or deployment that the request is about.</summary>
     public string Name =>
@@ -113,13 +113,13 @@ internal sealed record Visit(
 
     /// <param name="query">Parameters whose value is null are left out.</param>
     /// <returns>
-    /// <see cref="Site.Nowhere"/> if the host has hidden the page, or if it would lead out of the console.
+    /// <see cref="Site.Nowhere"/> if the host has hidden the page, or if it would lead a customer out of the console.
     /// </returns>
     public string Link(string page, params IEnumerable<(string Name, object? Value)> query)
     {
-        if (page.Length == 0 && (IsConsole || (Caller.IsBound && Site.HasConsole)))
-            page = Site.SectionsOf(isConsole: true).First().Path;
-        if (!Site.Has(page) || (IsConsole && Site[page].Audience == Audience.Operators))
+        if (page.Length == 0)
+            page = Site.HomeOf(Caller).Path;
+        if (!Site.Has(page) || (IsConsole && Caller.IsBound && Site[page].Audience == Audience.Operators))
             return Site.Nowhere;
         bool needsView = Site[page].Audience == Audience.Both && Site.HasConsole && IsConsole != Caller.IsBound;
         return Address(

@@ -16,7 +16,7 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
         @"(?i).{0,40}\b(programs?|instances?|keys?|fuel|deployments?|backtest|migrations?|top-level)\b.{0,40}";
 
     [Fact]
-    public async Task A_customer_has_three_tabs_and_an_operator_can_open_them_for_a_tenant()
+    public async Task A_customer_has_three_tabs_and_an_operator_has_them_among_others()
     {
         await host.PrepareAsync("tabs");
         using HttpClient customer = await host.LogInAsync("tabs");
@@ -28,9 +28,10 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
         );
 
         Assert.Equal(" Automations Activity Connections ", TabsOf(await customer.GetStringAsync("./")));
-        Assert.StartsWith(" Overview Runs Events", TabsOf(await staff.GetStringAsync("./?tenant=tabs")));
+        Assert.StartsWith(" Overview Automations Activity Connections Failures Programs ", TabsOf(console));
         Assert.Contains("automations?tenant=tabs", AddressesIn(await staff.GetStringAsync("./?tenant=tabs"), "href"));
-        Assert.Equal(" Automations Activity Connections ", TabsOf(editor));
+        Assert.Equal(TabsOf(console), TabsOf(editor));
+        Assert.Contains("deployment?name=receipts&tenant=tabs", AddressesIn(console, "href"));
         Assert.Matches(
             "receipts .* On invoice.paid Last run Failed .* 1 run failed .* reminders .* Waiting 2 runs",
             TextOf(console)

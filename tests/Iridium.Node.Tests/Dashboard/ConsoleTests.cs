@@ -33,7 +33,7 @@ public sealed class ConsoleTests(DashboardHost host) : IClassFixture<DashboardHo
         """;
 
     [Fact]
-    public async Task The_overview_shows_rejections_and_waiting_events_and_a_page_discards_them()
+    public async Task The_overview_shows_rejections_and_waiting_events_and_activity_discards_them()
     {
         IridiumClient client = await PrepareAsync("plain");
         using var http = new HttpClient { BaseAddress = host.Address };
@@ -41,37 +41,49 @@ public sealed class ConsoleTests(DashboardHost host) : IClassFixture<DashboardHo
         await http.GetAsync("login?role=read,operate&tenant=plain");
 
         using var staff = new HttpClient { BaseAddress = host.Address };
-        await staff.GetAsync("login?role=read&tenant=*");
+        staff.DefaultRequestHeaders.Add("Iridium-Dashboard", "1");
+        await staff.GetAsync("login?role=read,operate&tenant=*");
         string overview = BillingHost.TextOf(await staff.GetStringAsync("product/?tenant=plain"));
         Assert.Contains("Event ticket.created: 365 times", overview);
         Assert.Contains("It was too large", overview);
         Assert.Contains("Call of rules.missing(): 1 time", overview);
         Assert.Contains("2 events wait 2 because sync() has failed", overview);
-        Assert.Matches("ticket.updated ticket-1 .* KeyError.* Failed", await TextAsync("product/runs?status=Failed"));
-        Assert.Equal(HttpStatusCode.BadRequest, (await http.GetAsync("product/runs?status=Odd")).StatusCode);
+        Assert.Matches("ticket.updated ticket-1 Failed .* KeyError", await TextAsync("status=Failed"));
+        Assert.Equal(HttpStatusCode.BadRequest, (await http.GetAsync("product/activity?status=Odd")).StatusCode);
+        Assert.DoesNotContain("count()", await TextAsync(""));
+        Assert.Contains("Call of count()", await TextAsync("show=runs"));
+        Assert.DoesNotContain("ticket-2", await TextAsync("program=rules/ticket-1"));
+        RunDescription call = await client.ListRunsAsync().FirstAsync(one => one.Function == "count");
+        Assert.Matches("Instance rules Duration .* Arguments 3", await TextAsync($"run={call.Number}"));
 
         ListedRun run = (await host.Acme.Runs.ListAsync(new RunSelection(1), default))[0];
-        Assert.Equal(
-            HttpStatusCode.NotFound,
-            (await http.GetAsync($"product/run?name={run.Program}&id={run.Number}")).StatusCode
-        );
+        Assert.Equal(HttpStatusCode.NotFound, (await http.GetAsync($"product/activity?run={run.Number}")).StatusCode);
 
-        string page = await http.GetStringAsync("product/events");
-        string discard = WebUtility.HtmlDecode(Regex.Match(page, "action=\"(discard[^\"]*)").Groups[1].Value);
-        (await http.PostAsync($"product/{discard}", new FormUrlEncodedContent([]))).EnsureSuccessStatusCode();
+        Assert.Contains("Queued rules because sync() has failed", await TextAsync("status=Queued"));
+        await DiscardAsync(http, "event=update-1");
         Assert.Equal("update-2", (await client.ListEventsAsync(new() { Waiting = true }).SingleAsync()).Id);
+        Assert.DoesNotContain("Cancel all", await TextAsync("status=Queued"));
+        await DiscardAsync(staff, "status=Queued&program=rules/ticket-1&tenant=plain");
+        Assert.Empty(await client.ListEventsAsync(new() { Waiting = true }).ToListAsync());
 
         await client.GetProgram("rules", "ticket-1").DeleteAsync();
         foreach ((string id, string text) in new[] { ("update-0", "KeyError"), ("update-1", "It was discarded") })
         {
             RunDescription left = await client.ListRunsAsync(new() { Event = id }).SingleAsync();
-            Assert.Contains(text, await TextAsync($"product/run?name={left.Program}&id={left.Number}"));
+            Assert.Contains(text, await TextAsync($"run={left.Number}"));
         }
         RunDescription greeted = await client.ListRunsAsync().LastAsync(one => one.Function == "greet");
-        Assert.Contains("Welcome, Ada", await TextAsync($"product/run?name={greeted.Program}&id={greeted.Number}"));
+        Assert.Contains("Welcome, Ada", await http.GetStringAsync($"product/steps?run={greeted.Number}"));
 
-        async Task<string> TextAsync(string address) =>
-            WebUtility.HtmlDecode(Regex.Replace(await http.GetStringAsync(address), @"(<[^>]*>|\s)+", " "));
+        async Task<string> TextAsync(string query) =>
+            BillingHost.TextOf(await staff.GetStringAsync($"product/activity?tenant=plain&{query}"));
+
+        static async Task DiscardAsync(HttpClient user, string query)
+        {
+            string page = await user.GetStringAsync($"product/activity?{query}");
+            string discard = WebUtility.HtmlDecode(Regex.Match(page, "action=\"(discard[^\"]*)").Groups[1].Value);
+            (await user.PostAsync($"product/{discard}", new FormUrlEncodedContent([]))).EnsureSuccessStatusCode();
+        }
     }
 
     [Fact]
@@ -143,18 +155,23 @@ public sealed class ConsoleTests(DashboardHost host) : IClassFixture<DashboardHo
 
         await tab.FollowAsync("#waiting a");
         await tab.ReviewAsync("console-events");
-        await tab.ClickAsync("button", "Discard");
-        await tab.FollowAsync("dialog[open] button", "Confirm");
+        await tab.FollowAsync("#latest a", "ticket.updated ticket-1");
+        await tab.ClickAsync(".run button", "Cancel");
+        await tab.ClickAsync("dialog[open] button", "Confirm");
+        await tab.ShowsAsync(".run .badge", "Cancelled");
         Assert.Equal("update-2", (await client.ListEventsAsync(new() { Waiting = true }).SingleAsync()).Id);
 
-        await tab.FollowAsync("nav a", "Runs");
+        await tab.FollowAsync("nav a", "Activity");
+        await tab.FollowAsync(".chip", "All runs");
         await tab.FollowAsync("a[rel=next]");
         await tab.ShowsAsync(".pager a", "First page");
         await tab.FollowAsync(".chip", "Waiting");
-        await tab.ShowsAsync("#runs", "For Event answered, at rules.py:13");
+        await tab.FollowAsync("#latest a", "ticket.created ticket-14");
+        await tab.ShowsAsync(".run .notice", "answered");
+        await tab.FollowAsync("nav a", "Activity");
         await tab.FollowAsync(".chip", "Failed");
-        await tab.FollowAsync("#runs a", "ticket.updated ticket-1");
-        await tab.ShowsAsync(".output", "Copying to the CRM");
+        await tab.FollowAsync("#latest a", "ticket.updated ticket-1");
+        await tab.ShowsAsync(".steps", "Copying to the CRM");
         await tab.ReviewAsync("console-run");
         await client.DeployAsync(
             "rules",
@@ -162,16 +179,21 @@ public sealed class ConsoleTests(DashboardHost host) : IClassFixture<DashboardHo
         );
         await tab.ClickAsync("button", "Retry…");
         await tab.ClickAsync("button", "Retry on version 2");
-        await tab.ShowsAsync(".title .badge", "Retried");
+        await tab.ShowsAsync(".run .badge", "Retried");
 
+        await tab.ClickAsync(".run:has(a[href^='program?name=rules%2Fticket-1&']) summary", "Details");
         await tab.FollowAsync(".facts a", "rules/ticket-1");
         await tab.ShowsAsync(".notice .badge", "Retried");
+        await tab.FollowAsync(".title a", "Runs");
+        await tab.ShowsAsync(".chip", "Of rules/ticket-1");
+        await tab.ShowsAsync("#latest .badge", "Retried");
         await tab.FollowAsync("nav a", "Failures");
         await tab.ShowsAsync(".group .badge", "Retried");
         await tab.ReviewAsync("console-failures");
         await PublishTicketAsync(client, DashboardHost.Hostile);
-        await tab.FollowAsync("nav a", "Runs");
-        await tab.ShowsAsync("#runs", "'to': '");
+        await tab.FollowAsync("nav a", "Activity");
+        await tab.FollowAsync("#latest a", "<img");
+        await tab.ShowsAsync(".run", "'to': '");
         await tab.ReviewAsync("console-runs");
         await tab.Page.GoToAsync($"{host.Address}few/program?name=rules/ticket-1&tenant=browser");
         await tab.ReviewAsync("console-few-pages");

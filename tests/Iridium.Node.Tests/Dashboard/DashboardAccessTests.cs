@@ -16,16 +16,14 @@ public sealed class DashboardAccessTests(DashboardHost host)
     [InlineData("program?name=notes/of-{0}")]
     [InlineData("variables?name=notes/of-{0}&path=keyed")]
     [InlineData("debug?name=notes/of-{0}&do=back")]
-    [InlineData("deployments")]
     [InlineData("deployment?name=notes")]
     [InlineData("editor?name=notes")]
     [InlineData("pending")]
-    [InlineData("runs")]
-    [InlineData("events")]
+    [InlineData("activity?program=notes/of-{0}")]
+    [InlineData("activity?status=Queued")]
     [InlineData("failures")]
     [InlineData("jobs")]
     [InlineData("tenant")]
-    [InlineData("webhooks")]
     [InlineData("automations")]
     [InlineData("automation?name=notes")]
     [InlineData("activity?automation=notes")]
@@ -62,8 +60,8 @@ public sealed class DashboardAccessTests(DashboardHost host)
     [InlineData("ops/ui/dismiss?name=notes/of-acme", "operate", HttpStatusCode.OK)]
     [InlineData("ops/ui/resume?name=notes/missing", "operate", HttpStatusCode.NotFound)]
     [InlineData("ops/ui/retry?name=notes/missing", "operate", HttpStatusCode.NotFound)]
-    [InlineData("ops/ui/discard?deployment=notes", "operate", HttpStatusCode.OK)]
-    [InlineData("ops/ui/discard?deployment=notes", "call", HttpStatusCode.Forbidden)]
+    [InlineData("ops/ui/discard?automation=notes", "operate", HttpStatusCode.OK)]
+    [InlineData("ops/ui/discard?automation=notes", "call", HttpStatusCode.Forbidden)]
     [InlineData("ops/ui/cancel?call=nonsense", "operate", HttpStatusCode.BadRequest)]
     [InlineData("ops/ui/delete?name=notes/of-acme", "operate", HttpStatusCode.Forbidden)]
     [InlineData("ops/ui/terminate?name=notes/of-acme", "operate", HttpStatusCode.Forbidden)]
@@ -420,7 +418,8 @@ public sealed class DashboardAccessTests(DashboardHost host)
             ("editor?name=notes&", "name file line"),
             ("editor?", "event view"),
             ("automation?", "name"),
-            ("activity?", "subject event run automation status after from"),
+            ("activity?", "subject event run automation program show status after from"),
+            ("activity?status=Queued&", "automation program after"),
             ("steps?", "run"),
             ("event-data?", "number"),
             ("connections?", "secret webhook"),

@@ -181,12 +181,11 @@ public sealed class DemoBrowserTests : IAsyncLifetime
     private async Task KillNodeAsync(Uri address)
     {
         await _tab.Page.GoToAsync($"{address}");
-        await _tab.FollowAsync("#view", "Operations");
+        await _tab.FollowAsync("nav a", "Overview");
         await _tab.ShowsAsync("[data-node=node3]", "Up");
         using var http = new HttpClient { BaseAddress = new Uri(address, "api/") };
         HashSet<string> waiting = await ListReviewsAsync(http, "waiting");
         await KillAsync("node3");
-        await _tab.FollowAsync("#view", "Automations");
         await _tab.FollowAsync("nav a", "Activity");
         await _tab.ShowsAsync("#latest .what", "order-");
         int latest = await _tab.Page.EvaluateExpressionAsync<int>(

@@ -3,27 +3,17 @@ using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
 
-/// <summary>A tenant's webhooks with what has arrived, as an operator's page and as a part of Connections.</summary>
-internal static class WebhooksPage
+/// <summary>A tenant's webhooks with what has arrived, as a part of Connections.</summary>
+internal static class WebhooksView
 {
     private static readonly (string Value, string Text)[] Senders =
     [
         .. WebhookScheme.All.Select(scheme => (scheme, NameOf(scheme))),
     ];
 
-    public static async Task<Html> RenderAsync(Visit visit) =>
-        Layout.Render(
-            visit,
-            "Webhooks",
-            "webhooks",
-            $"""<div class="single"><h1>Webhooks</h1>{await RenderCardAsync(visit)}</div>""",
-            isLive: true
-        );
-
-    public static async Task<Html> RenderCardAsync(Visit visit)
+    public static async Task<Html> RenderAsync(Visit visit)
     {
-        // An address can be a credential, so the page that operators keep open has none.
-        string? api = visit.IsConsole ? await FindApiAsync(visit) : null;
+        string? api = await FindApiAsync(visit);
         IReadOnlyList<WebhookDescription> webhooks = await visit.Client.ListWebhooksAsync(
             api,
             visit.Can(IridiumRoles.Deploy),
@@ -31,7 +21,7 @@ internal static class WebhooksPage
         );
         Html rows = Each(webhooks, one => Row(visit, one));
         Html form =
-            !CanChange(visit) ? None
+            !visit.Can(IridiumRoles.Deploy) ? None
             : api is null ? $"""<footer class="muted">Webhooks are not enabled here. Ask your administrator.</footer>"""
             : Form(visit, webhooks.FirstOrDefault(one => one.Name == visit.Text("webhook")));
         Html list = rows.IsEmpty ? Empty($"You have no webhooks.") : $"<ul>{rows}</ul>";
@@ -83,8 +73,6 @@ internal static class WebhooksPage
             ?? (api.Prefix is { } prefix ? $"{request.Scheme}://{request.Host}{request.PathBase}{prefix}" : null);
     }
 
-    private static bool CanChange(Visit visit) => visit.IsConsole && visit.Can(IridiumRoles.Deploy);
-
     private static string NameOf(string scheme) =>
         scheme switch
         {
@@ -103,7 +91,7 @@ internal static class WebhooksPage
         string type = EventNames.WebhookPrefix + name;
         string question = $"Delete the webhook {name}? Its address stops working, and a new one gets another.";
         Html buttons = When(
-            CanChange(visit),
+            visit.Can(IridiumRoles.Deploy),
             $"""
             {LinkButton(visit.Link("editor", ("event", type)), "Start a script", "small")}
             {LinkButton(visit.Link("connections", ("webhook", name)), "Change", "small")}

@@ -3,38 +3,11 @@ using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
 
-/// <summary>The list of deployments, and one deployment with its versions and rollout.</summary>
-internal static class DeploymentsPage
+/// <summary>What an operator needs of a deployment beyond its automation: its source and its instances.</summary>
+internal static class DeploymentPage
 {
     /// <summary>Keeps the page from growing with every deploy. The newest versions are shown.</summary>
     private const int ShownVersions = 20;
-
-    public static async Task<Html> RenderListAsync(Visit visit)
-    {
-        List<Deployment> deployments = await visit
-            .Client.ListDeploymentsAsync(visit.Cancellation)
-            .Skip(visit.Count("skip") ?? 0)
-            .Take(PageSize + 1)
-            .ToListAsync(visit.Cancellation);
-        Html table = Table(
-            deployments.Take(PageSize),
-            EmptyHint(visit),
-            new("Name", one => DeploymentLink(visit, one.Name), "name"),
-            new("Version", VersionBadge),
-            new("State", StateOf),
-            new("", one => When(!one.Warnings.IsEmpty, Badge("Warnings", "warn"))),
-            new("~Kind", one => one.Kind),
-            new("~File", one => (Html)$"""<code class="muted">{one.File}</code>""", "grow"),
-            new("Deployed", one => Time(one.DeployedAt)),
-            new("", one => LinkButton(visit.Link("programs", ("deployment", one.Name)), "Instances", "small"), "num")
-        );
-        Html pager = Pager(visit, "skip", deployments.Count > PageSize ? (visit.Count("skip") ?? 0) + PageSize : null);
-        Html add = visit.Can(IridiumRoles.Deploy)
-            ? LinkButton(visit.Link("editor"), "New deployment", "primary")
-            : None;
-        Html content = $"""{TitleBar("Deployments", None, add)}<section class="card">{table}</section>{pager}""";
-        return Layout.Render(visit, "Deployments", "deployments", content, isLive: true);
-    }
 
     public static async Task<Html> RenderAsync(Visit visit)
     {
@@ -66,8 +39,11 @@ internal static class DeploymentsPage
             ? None
             : Card("Instances that rejected the upgrade", $"""<ul class="list">{rejections}</ul>""");
         bool canCall = visit.Can(IridiumRoles.Call) && current.Kind == ProgramKind.Service && shown == current.Version;
-        Html badges = $"{VersionBadge(current)} {StateOf(current)}";
-        Html heading = Breadcrumb(visit, "deployments", "Deployments", current.Name);
+        Html badges = $"""
+            {VersionBadge(current)} {Badge($"{current.Kind}", "")}
+            {Badge($"{current.State}", current.State == DeploymentState.Active ? "good" : "warn")}
+            """;
+        Html heading = Breadcrumb(visit, "automations", "Automations", current.Name);
         Html content = $"""
             {TitleBar(heading, badges, Buttons(visit, current, isPython: modules.Count > 0))}
             {When(code.Documentation is not null, $"""<p class="muted">{code.Documentation}</p>""")}
@@ -82,17 +58,7 @@ internal static class DeploymentsPage
             <div>{sources.RenderList()}</div></div>
             </div>
             """;
-        return Layout.Render(visit, current.Name, "deployments", content, isLive: true);
-    }
-
-    private static Html StateOf(Deployment deployment)
-    {
-        bool isActive = deployment.State == DeploymentState.Active;
-        Html next = When(
-            isActive && deployment.NextOccurrence is not null,
-            $""" <span class="muted">next run {Time(deployment.NextOccurrence)}</span>"""
-        );
-        return $"{Badge($"{deployment.State}", isActive ? "good" : "warn")}{next}";
+        return Layout.Render(visit, current.Name, "automations", content, isLive: true);
     }
 
     private static Html Warnings(Visit visit, Deployment? version)
@@ -105,16 +71,10 @@ internal static class DeploymentsPage
         return rows.IsEmpty ? None : Card("Warnings when it was deployed", $"""<ul class="list">{rows}</ul>""");
     }
 
-    private static Html EmptyHint(Visit visit)
-    {
-        Html command = When(visit.SeesCluster, $", or run <code>iridium deploy cart.py</code>");
-        return $"Nothing is deployed yet.{When(visit.Can(IridiumRoles.Deploy), $" Choose New deployment{command}.")}";
-    }
-
     private static Html Buttons(Visit visit, Deployment current, bool isPython)
     {
         Html instances = LinkButton(visit.Link("programs", ("deployment", current.Name)), "Instances");
-        Html runs = LinkButton(visit.Link("runs", ("deployment", current.Name)), "Runs");
+        Html runs = LinkButton(visit.Link("activity", ("automation", current.Name)), "Activity");
         string plan = visit.Link("rollback-plan", ("name", current.Name), ("version", current.Version));
         Html rollBack = current.Version == 1 ? None : Button(plan, "Roll back…");
         Html edit = isPython ? LinkButton(visit.Link("editor", ("name", current.Name)), "Edit", "primary") : None;
