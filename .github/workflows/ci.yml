@@ -46,6 +46,9 @@ jobs:
           apt-get install -y --no-install-recommends bzip2 ca-certificates curl git libicu72 postgresql procps
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
+        with:
+          # The nightly upgrade test finds its baseline in the history.
+          fetch-depth: 0
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json

@@ -24,7 +24,7 @@ spec:
             matchLabels: { app: iridium }
       containers:
         - name: iridium
-          image: iridium:1.0.0-rc.3
+          image: iridium:1.0.0-rc.4
           args: [--daemon-mode, --confinement=required, --tls=/tls, --data-root-dir=/data, --server-bind-host=0.0.0.0, --http-host=0.0.0.0]
           env:
             - name: IRIDIUM_STORE

@@ -9,7 +9,7 @@ namespace Iridium.Actors.Archives;
 internal static class ArchiveFormat
 {
     /// <summary>Readers reject any other format, so changing this makes existing archives unreadable.</summary>
-    public const int Version = 2;
+    public const int Version = 3;
 
     /// <summary>Lets small records share one read or write of the stream.</summary>
     public const int BufferBytes = 64 << 10;

@@ -183,9 +183,9 @@ internal sealed class ArchiveRules
 
     private void CheckHeader(ArchiveHeader header)
     {
-        if (header.Format == 1)
+        if (header.Format is 1 or 2)
             throw new InvalidArchiveException(
-                "The archive was exported by a pre-release version of Iridium (1.0.0-rc.2 or earlier), which alone can "
+                "The archive was exported by a pre-release version of Iridium (1.0.0-rc.3 or earlier), which alone can "
                     + "read it. Nothing was changed. Deploy its sources again instead."
             );
         if (header.Format != ArchiveFormat.Version)

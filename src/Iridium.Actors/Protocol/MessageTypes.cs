@@ -88,13 +88,7 @@ internal static class MessageTypes
         Names.ToFrozenDictionary(one => one.Value, one => one.Key);
 
     /// <summary>The properties that have been renamed, with the names that their fields keep in a message.</summary>
-    public static Dictionary<(Type Type, string Property), string> FormerNames { get; } =
-        new()
-        {
-            [(typeof(AskPermit), nameof(AskPermit.IsWoken))] = "IsSummoned",
-            [(typeof(ListPermits), nameof(ListPermits.Issuer))] = "Keeper",
-            [(typeof(LimitState), nameof(LimitState.InMemory))] = "InLine",
-        };
+    public static Dictionary<(Type Type, string Property), string> FormerNames { get; } = [];
 
     /// <summary>Returns the oldest compatibility level that knows a request.</summary>
     public static int LevelOf(IRequest request) => Levels.GetValueOrDefault(request.GetType(), 1);

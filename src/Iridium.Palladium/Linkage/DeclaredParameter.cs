@@ -7,8 +7,7 @@ namespace Iridium.Palladium.Linkage;
 /// <summary>A parameter of a host function, as it was when a version was compiled.</summary>
 /// <remarks>
 /// A signature is text with one line for each parameter, such as <c>count: int = 1</c> or <c>*lines: str</c>. A last
-/// line can have the function's whole contract as JSON. Older signatures have former names instead, as in
-/// <c>receiver target: str</c>. Images and snapshots store it, so it must stay readable.
+/// line can have the function's whole contract as JSON. Images and snapshots store it, so it must stay readable.
 /// </remarks>
 /// <param name="Type">Empty in an image that has only the names.</param>
 /// <param name="Default">The default's source text, or empty.</param>
@@ -54,7 +53,7 @@ internal readonly record struct DeclaredParameter(string Name, bool IsRest, stri
             let parts = line.Split('=', 2, StringSplitOptions.TrimEntries)
             let head = parts[0].Split(':', 2, StringSplitOptions.TrimEntries)
             select new DeclaredParameter(
-                head[0].TrimStart('*').Split(' ')[0],
+                head[0].TrimStart('*'),
                 line[0] == '*',
                 head.ElementAtOrDefault(1) ?? "",
                 parts.ElementAtOrDefault(1) ?? ""

@@ -6,8 +6,8 @@ namespace Iridium.Runtime.Programs;
 /// </summary>
 internal static class Compatibility
 {
-    /// <summary>This release's level. Each release but a patch raises it by one.</summary>
-    public const int Level = 3;
+    /// <summary>This release's level. After 1.0.0, each release but a patch raises it by one.</summary>
+    public const int Level = 4;
 
     /// <summary>
     /// The oldest level that runs what this release compiles; 0 for all. Set it to <see cref="Level"/> when the

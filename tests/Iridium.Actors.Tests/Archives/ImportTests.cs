@@ -25,7 +25,7 @@ public sealed class ImportTests : IAsyncLifetime
     private static readonly Dictionary<string, Action<List<ArchiveRecord>>> Forgeries = new()
     {
         ["has format 3"] = records => records[0].Header.Format = 3,
-        ["1.0.0-rc.2 or earlier"] = records => records[0].Header.Format = 1,
+        ["1.0.0-rc.3 or earlier"] = records => records[0].Header.Format = 2,
         ["one header"] = records => records.Insert(records.Count - 1, records[0]),
         ["tenant's name is invalid"] = records => records[0].Header.Tenant = "#1",
         ["has another hash"] = records => records.Find(record => record.HasImage)!.Image = ByteString.CopyFrom(1, 2),

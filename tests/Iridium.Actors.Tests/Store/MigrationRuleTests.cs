@@ -1,6 +1,4 @@
-using System.Text;
 using System.Text.RegularExpressions;
-using Iridium.Actors.Store;
 using Iridium.Actors.Store.Sql;
 
 namespace Iridium.Actors.Tests.Store;
@@ -12,15 +10,6 @@ public sealed class MigrationRuleTests
     [Fact]
     public void Each_migration_only_adds() =>
         Assert.Empty(Enumerable.Range(2, StoreSchema.Version - 1).SelectMany(ScriptsOf).SelectMany(FindViolations));
-
-    /// <summary>Add a version when a release has it. To change the schema, add a script.</summary>
-    [Theory, InlineData(1, "7552e81c 830cdfb2")]
-    public void A_script_that_stores_have_is_never_edited(int version, string hashes)
-    {
-        IEnumerable<byte[]> scripts = ScriptsOf(version).Select(Normalize).Select(Encoding.UTF8.GetBytes);
-
-        Assert.Equal(hashes, string.Join(' ', scripts.Select(script => BlobHash.Of(script).Hex[..8])));
-    }
 
     [Theory]
     [InlineData("DROP TABLE iridium_label")]

@@ -14,7 +14,17 @@ public sealed class SchemaTests : StoreTest
     )]
     [InlineData(
         "CREATE TABLE iridium_schema (version BIGINT); CREATE TABLE iridium_receipt (id BIGINT)",
-        "1.0.0-rc.2 or earlier"
+        "1.0.0-rc.3 or earlier"
+    )]
+    [InlineData(
+        "CREATE TABLE iridium_store (schema_version BIGINT, oldest_level BIGINT); "
+            + "INSERT INTO iridium_store VALUES (1, 3); CREATE TABLE iridium_receipt (id BIGINT)",
+        "1.0.0-rc.3 or earlier"
+    )]
+    [InlineData(
+        "CREATE TABLE iridium_store (schema_version BIGINT, oldest_level BIGINT, fingerprint TEXT); "
+            + "INSERT INTO iridium_store VALUES (1, 4, '0123456789abcdef'); CREATE TABLE iridium_receipt (id BIGINT)",
+        "a build with other tables"
     )]
     [InlineData(
         "CREATE TABLE iridium_store (schema_version BIGINT, oldest_level BIGINT); "
@@ -46,7 +56,7 @@ public sealed class SchemaTests : StoreTest
         var failure = await Assert.ThrowsAsync<StoreUnavailableException>(() =>
             Store.Deployments.FindAsync("default", "cart")
         );
-        Assert.Contains("a pre-release build", failure.Message);
+        Assert.Contains("Its tables were altered", failure.Message);
     }
 
     [Fact]

@@ -21,7 +21,7 @@ internal sealed class LeaseTable(SqlDatabase database)
     /// <summary>Large enough to need new pages, which a full disk cannot provide.</summary>
     private const int ProbeBytes = 64 << 10;
 
-    /// <summary>The version of the package, such as <c>1.0.0-rc.3</c>.</summary>
+    /// <summary>The version of the package, such as <c>1.0.0-rc.4</c>.</summary>
     private static readonly string Release = typeof(LeaseTable)
         .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!
         .InformationalVersion;

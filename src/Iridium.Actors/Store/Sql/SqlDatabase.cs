@@ -236,8 +236,8 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
 
     /// <summary>The advice for a missing table or column, which the schema's version does not explain.</summary>
     protected static string SchemaAdvice =>
-        "Its tables were created by a pre-release build of Iridium, or were altered. "
-        + "Choose another location, or delete the store if you no longer need its programs.";
+        "Its tables were altered. "
+        + "Restore a backup, choose another location, or delete the store if you no longer need its programs.";
 
     private Task<T> RunAsync<T>(string operation, Func<SqlTransaction, ValueTask<T>> body, bool isWrite) =>
         operation is LeaseWrite or LeaseRead ? RunForLeaseAsync(body, isWrite) : RunAsync(body, isWrite);

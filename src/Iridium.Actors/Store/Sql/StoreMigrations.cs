@@ -1,8 +1,10 @@
+using System.Text;
+
 namespace Iridium.Actors.Store.Sql;
 
 /// <summary>
 /// The schema, as one script for each version and database: <c>sqlite.sql</c> and <c>postgresql.sql</c>, then
-/// <c>sqlite.2.sql</c> and so on. Never edit one that has been released.
+/// <c>sqlite.2.sql</c> and so on. Never edit one that a stable release has.
 /// </summary>
 /// <remarks>
 /// Later scripts only add, because the previous release goes on using the store; <c>docs/CONTRIBUTING.md</c> has the
@@ -15,6 +17,14 @@ internal static class StoreMigrations
         string name = version == 1 ? $"{dialect.Name}.sql" : $"{dialect.Name}.{version}.sql";
         using var reader = new StreamReader(typeof(StoreMigrations).Assembly.GetManifestResourceStream(name)!);
         return reader.ReadToEnd();
+    }
+
+    /// <summary>Returns a hash of a script that changes with any edit, except to comments and white space.</summary>
+    public static string FingerprintOf(SqlDialect dialect, int version)
+    {
+        string statements = string.Join(';', Split(Read(dialect, version)));
+        string[] words = statements.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries);
+        return BlobHash.Of(Encoding.UTF8.GetBytes(string.Join(' ', words))).Hex[..16];
     }
 
     /// <summary>

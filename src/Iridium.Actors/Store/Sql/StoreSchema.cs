@@ -12,6 +12,9 @@ internal static class StoreSchema
     /// <summary>The number of the latest script.</summary>
     public const int Version = 1;
 
+    /// <summary>The compatibility level of 1.0.0-rc.4. Earlier stores have no fingerprint.</summary>
+    private const int FirstLevel = 4;
+
     /// <returns>0 for an empty database. A newer release can have made it exceed <see cref="Version"/>.</returns>
     /// <exception cref="StoreUnavailableException">This release cannot use the schema.</exception>
     public static async ValueTask<int> ReadVersionAsync(SqlTransaction transaction, StoreLocation location)
@@ -26,23 +29,20 @@ internal static class StoreSchema
             return 0;
         // The first two release candidates had iridium_schema, and the builds before them had no receipts.
         if (tables.Contains("iridium_schema") || !tables.Contains("iridium_receipt"))
-        {
-            throw new StoreUnavailableException(
-                $"The store {location} was written by a pre-release version of Iridium (1.0.0-rc.2 or earlier), "
-                    + "and cannot be migrated. It was not changed. "
-                    + "Choose another location, or delete the store if you no longer need its programs."
-            );
-        }
+            throw Outdated(location, "1.0.0-rc.3 or earlier");
         int version = await transaction.FindAsync<int>($"SELECT schema_version FROM iridium_store");
-        if (version <= Version)
-            return version;
         int oldest = await transaction.FindAsync<int>($"SELECT oldest_level FROM iridium_store");
-        return oldest <= Compatibility.Level
-            ? version
-            : throw new StoreUnavailableException(
+        if (oldest < FirstLevel)
+            throw Outdated(location, "1.0.0-rc.3 or earlier");
+        if (oldest > Compatibility.Level)
+            throw new StoreUnavailableException(
                 $"The store {location} has schema version {version}, which needs {Compatibility.Describe(oldest)}. "
                     + $"This one has level {Compatibility.Level}. The store was not changed. Upgrade this node."
             );
+        string? fingerprint = await transaction.FindAsync<string>($"SELECT fingerprint FROM iridium_store");
+        return fingerprint == StoreMigrations.FingerprintOf(location.Dialect, version: 1)
+            ? version
+            : throw Outdated(location, "a build with other tables");
     }
 
     /// <returns>False if another process migrated first.</returns>
@@ -86,6 +86,17 @@ internal static class StoreSchema
         return script.Append("\nCOMMIT;\n").ToString();
     }
 
-    private static string ScriptOf(SqlDialect dialect, int version) =>
-        $"{StoreMigrations.Read(dialect, version)}\nUPDATE iridium_store SET schema_version = {version};\n";
+    private static StoreUnavailableException Outdated(StoreLocation location, string writer) =>
+        new(
+            $"The store {location} was written by a pre-release version of Iridium ({writer}), and cannot be "
+                + "migrated. It was not changed. Choose another location and deploy your scripts again, or delete "
+                + "the store if you no longer need its programs."
+        );
+
+    private static string ScriptOf(SqlDialect dialect, int version)
+    {
+        string fingerprint = version == 1 ? $", fingerprint = '{StoreMigrations.FingerprintOf(dialect, version)}'" : "";
+        return $"{StoreMigrations.Read(dialect, version)}\n"
+            + $"UPDATE iridium_store SET schema_version = {version}{fingerprint};\n";
+    }
 }

@@ -12,6 +12,7 @@
 CREATE TABLE iridium_store (
     id TEXT NOT NULL,
     schema_version BIGINT NOT NULL,
+    fingerprint TEXT,                       -- Of the first script, which release candidates edit in place.
     oldest_level BIGINT NOT NULL,           -- The oldest compatibility level that may use the store.
     revision BIGINT NOT NULL,               -- Advances with each change to a tenant's settings or deployments.
     generation BIGINT NOT NULL,             -- Changes when a node finds that the store has gone back in time.
@@ -21,7 +22,7 @@ CREATE TABLE iridium_store (
     PRIMARY KEY (id)
 );
 INSERT INTO iridium_store (id, schema_version, oldest_level, revision, generation)
-VALUES (replace(CAST(gen_random_uuid() AS TEXT), '-', ''), 1, 3, 0, 0);
+VALUES (replace(CAST(gen_random_uuid() AS TEXT), '-', ''), 1, 4, 0, 0);
 
 -- The latest write transactions of each process. Its next write requires them, which detects a store that has lost any.
 CREATE TABLE iridium_receipt (

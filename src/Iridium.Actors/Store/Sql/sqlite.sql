@@ -14,6 +14,7 @@
 CREATE TABLE iridium_store (
     id TEXT NOT NULL,
     schema_version INTEGER NOT NULL,
+    fingerprint TEXT,                       -- Of the first script, which release candidates edit in place.
     oldest_level INTEGER NOT NULL,          -- The oldest compatibility level that may use the store.
     revision INTEGER NOT NULL,              -- Advances with each change to a tenant's settings or deployments.
     generation INTEGER NOT NULL,            -- Changes when a node finds that the store has gone back in time.
@@ -23,7 +24,7 @@ CREATE TABLE iridium_store (
     PRIMARY KEY (id)
 );
 INSERT INTO iridium_store (id, schema_version, oldest_level, revision, generation)
-VALUES (lower(hex(randomblob(16))), 1, 3, 0, 0);
+VALUES (lower(hex(randomblob(16))), 1, 4, 0, 0);
 
 -- The latest write transactions of each process. Its next write requires them, which detects a store that has lost any.
 CREATE TABLE iridium_receipt (

@@ -1,31 +1,45 @@
+using System.Diagnostics;
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Runtime.CompilerServices;
+using Iridium.Actors;
 using Microsoft.Data.Sqlite;
 
-namespace Iridium.Actors.Tests.Store;
+namespace Iridium.MultiNode.Stories;
 
 /// <summary>
 /// This build resumes and upgrades the programs in the stores and archives that <c>scripts/dev/freeze-store</c> wrote
-/// with each release.
+/// with each stable release, and in those that it writes with this build. A release's store opens only while the first
+/// schema script is as it was.
 /// </summary>
 public sealed class FrozenStoreTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("iridium-frozen-");
 
-    public static TheoryData<string> FrozenFiles(string pattern) =>
-        new(Directory.GetFiles(Sources(), pattern).Select(file => Path.GetFileName(file)));
-
     public void Dispose() => _folder.Delete(recursive: true);
 
-    [Theory, MemberData(nameof(FrozenFiles), "*.tar.gz")]
-    public async Task Waiting_workflows_resume_and_are_upgraded(string release)
+    [Fact]
+    public async Task Frozen_workflows_resume_and_are_upgraded_from_their_store_and_from_their_archive()
     {
-        await using (
-            var archive = new GZipStream(File.OpenRead(Path.Combine(Sources(), release)), CompressionMode.Decompress)
-        )
-            await TarFile.ExtractToDirectoryAsync(archive, _folder.FullName, overwriteFiles: false);
-        string location = Path.Combine(_folder.FullName, "programs.db");
+        string[] arguments = [Path.Combine(AppContext.BaseDirectory, "iridium"), "current", _folder.FullName];
+        using Process freezing = Process.Start(Path.Combine(Sources(), "../../../scripts/dev/freeze-store"), arguments);
+        await freezing.WaitForExitAsync();
+        Assert.Equal(0, freezing.ExitCode);
+
+        string[] releases = Directory.GetFiles(Sources(), "*.archive");
+        foreach (string archive in releases.Append(Path.Combine(_folder.FullName, "current.archive")))
+        {
+            string folder = _folder.CreateSubdirectory(Path.GetFileNameWithoutExtension(archive)).FullName;
+            await ResumeStoreAsync(Path.ChangeExtension(archive, "tar.gz"), folder);
+            await ResumeArchiveAsync(archive, folder);
+        }
+    }
+
+    private static async Task ResumeStoreAsync(string file, string folder)
+    {
+        await using (var archive = new GZipStream(File.OpenRead(file), CompressionMode.Decompress))
+            await TarFile.ExtractToDirectoryAsync(archive, folder, overwriteFiles: false);
+        string location = Path.Combine(folder, "programs.db");
         await using (var connection = new SqliteConnection($"Data Source={location};Pooling=false"))
         {
             // A store that was frozen seconds ago still has the lease of the node that was killed.
@@ -39,11 +53,10 @@ public sealed class FrozenStoreTests : IDisposable
         Assert.Equal(1, (await node.Tenants.RotateSecretsAsync()).Rotated);
     }
 
-    [Theory, MemberData(nameof(FrozenFiles), "*.archive")]
-    public async Task Archived_workflows_are_imported_and_upgraded(string release)
+    private static async Task ResumeArchiveAsync(string file, string folder)
     {
-        await using TestNode node = await StartAsync(Path.Combine(_folder.FullName, "programs.db"));
-        await using FileStream archive = File.OpenRead(Path.Combine(Sources(), release));
+        await using TestNode node = await StartAsync(Path.Combine(folder, "imported.db"));
+        await using FileStream archive = File.OpenRead(file);
         await node.Client.ImportAsync(archive);
         await node.Client.ResumeImportedAsync();
         await UpgradeAndFinishAsync(node);
