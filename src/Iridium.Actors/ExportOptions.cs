@@ -1,12 +1,12 @@
 namespace Iridium.Actors;
 
-/// <summary>What to export. Without a deployment or a program, the whole tenant is exported.</summary>
+/// <summary>What to export. Without a program, the whole tenant is exported.</summary>
 public sealed record ExportOptions
 {
-    /// <summary>The only deployment to export, with its instances and the programs that they have started.</summary>
-    public string? Deployment { get; init; }
-
-    /// <summary>The only program to export, such as <c>cart/ada</c>, with the versions of its deployment.</summary>
+    /// <summary>
+    /// The only program to export, such as <c>cart/ada</c>. Such an archive is for <c>iridium debug</c>, and cannot be
+    /// imported.
+    /// </summary>
     public string? Program { get; init; }
 
     /// <summary>
@@ -19,16 +19,6 @@ public sealed record ExportOptions
     public IProgress<OperationProgress>? Progress { get; init; }
 }
 
-/// <summary>Which suspended programs to resume. Without a filter, all of the tenant's are resumed.</summary>
-public sealed record ResumeOptions
-{
-    /// <summary>Only the programs and deployments of the import with this <see cref="ImportSummary.Id"/>.</summary>
-    public string? Import { get; init; }
-
-    /// <summary>Only this deployment and its programs.</summary>
-    public string? Deployment { get; init; }
-}
-
 /// <summary>What an archive holds.</summary>
 public sealed record ArchiveSummary
 {
@@ -37,9 +27,6 @@ public sealed record ArchiveSummary
 
     /// <summary>When the export began.</summary>
     public required DateTimeOffset ExportedAt { get; init; }
-
-    /// <summary>The deployment, if only one was asked for; otherwise <see langword="null"/>.</summary>
-    public string? Deployment { get; init; }
 
     /// <summary>The program, if only one was asked for; otherwise <see langword="null"/>.</summary>
     public string? Program { get; init; }
@@ -54,12 +41,9 @@ public sealed record ArchiveSummary
     public long Programs { get; init; }
 }
 
-/// <summary>An import that has completed. Its programs are suspended.</summary>
+/// <summary>An import that has completed. Its tenant is suspended.</summary>
 public sealed record ImportSummary
 {
-    /// <summary>Identifies it in <see cref="ResumeOptions.Import"/>.</summary>
-    public required string Id { get; init; }
-
     /// <summary>The tenant that now has the programs.</summary>
     public required string Tenant { get; init; }
 

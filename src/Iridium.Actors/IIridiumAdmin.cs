@@ -177,7 +177,7 @@ public interface IIridiumAdmin : IIridiumClient
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<long> CountProgramsAsync(ProgramQuery? query = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Writes the tenant, a deployment or a program to an archive, with its state and its history.</summary>
+    /// <summary>Writes the tenant or one program to an archive, with its state and its history.</summary>
     /// <remarks>
     /// Programs keep running unless <see cref="ExportOptions.Move"/> is set. Each is exported as of one of its commits,
     /// but not all as of the same moment. Only the archive of a move has the tenant's settings and credentials.
@@ -185,8 +185,8 @@ public interface IIridiumAdmin : IIridiumClient
     /// <param name="destination">Receives the archive as it is written. It is flushed, and not closed.</param>
     /// <param name="options">What to export; <see langword="null"/> for the whole tenant.</param>
     /// <param name="cancellationToken">Cancels the export, which leaves an archive that no import accepts.</param>
-    /// <exception cref="ProgramNotFoundException">There is no such tenant, deployment or program.</exception>
-    /// <exception cref="ArgumentException">A move is limited to a deployment or a program.</exception>
+    /// <exception cref="ProgramNotFoundException">There is no such tenant or program.</exception>
+    /// <exception cref="ArgumentException">A move is limited to a program.</exception>
     /// <exception cref="ProgramRejectedException">The tenant was resumed or changed during a move.</exception>
     /// <exception cref="IridiumException">A program is damaged in the store.</exception>
     Task<ArchiveSummary> ExportAsync(
@@ -249,17 +249,17 @@ public interface IIridiumAdmin : IIridiumClient
     Task<long> DiscardEventsAsync(EventQuery query, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Reads an archive into this client's tenant, entirely or not at all. Its programs and deployments stay suspended
-    /// until they are resumed. Only <see cref="IIridiumTenants.ImportAsync"/> also imports a tenant's settings.
+    /// Imports a whole tenant under this client's tenant's name. It is invisible until the import is complete, and then
+    /// suspended until it is resumed. Only <see cref="IIridiumTenants.ImportAsync"/> also imports its settings.
     /// </summary>
     /// <param name="archive">
     /// The archive, from any store and any tenant. It is read once, and need not be seekable.
     /// </param>
     /// <param name="progress">Receives the number of programs that have been read.</param>
     /// <param name="cancellationToken">Cancels the import, which then imports nothing.</param>
-    /// <exception cref="InvalidArchiveException">The archive is truncated, corrupt or inconsistent.</exception>
+    /// <exception cref="InvalidArchiveException">The archive is damaged, or has only one program.</exception>
     /// <exception cref="ProgramRejectedException">
-    /// A program or deployment exists already. The archive of one program can join its existing deployment.
+    /// The tenant has deployments, programs or events, or another import of it is running.
     /// </exception>
     /// <exception cref="QuotaExceededException">The archive does not fit the tenant's limits.</exception>
     Task<ImportSummary> ImportAsync(
@@ -268,12 +268,9 @@ public interface IIridiumAdmin : IIridiumClient
         CancellationToken cancellationToken = default
     );
 
-    /// <summary>
-    /// Lets the programs and deployments run that an import or a move has suspended. Their missed timers fire.
-    /// </summary>
-    /// <param name="options">Which to resume; <see langword="null"/> for all of the tenant's.</param>
-    /// <param name="cancellationToken">Stops resuming. Calling the method again resumes the rest.</param>
+    /// <summary>Lets the tenant run after its import, or calls its move off. Its missed timers fire.</summary>
+    /// <param name="cancellationToken">Stops waiting for the store.</param>
     /// <returns>The number of programs that were resumed.</returns>
-    /// <exception cref="ProgramNotFoundException">There is no such tenant, or nothing matches a filter.</exception>
-    Task<long> ResumeImportedAsync(ResumeOptions? options = null, CancellationToken cancellationToken = default);
+    /// <exception cref="ProgramNotFoundException">There is no such tenant.</exception>
+    Task<long> ResumeImportedAsync(CancellationToken cancellationToken = default);
 }

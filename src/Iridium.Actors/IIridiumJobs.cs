@@ -108,7 +108,7 @@ public enum JobAction
     /// <summary>A batch that cancels the calls that each service has queued or started.</summary>
     Cancel = 6,
 
-    /// <summary>A batch that lets each faulted or suspended program run again.</summary>
+    /// <summary>A batch that lets each faulted program run again.</summary>
     Resume = 7,
 
     /// <summary>A batch that stops each program for good, and keeps its data.</summary>

@@ -42,7 +42,6 @@ internal sealed class ArchiveRules
         {
             Tenant = _header!.Tenant,
             ExportedAt = ArchiveFormat.ToTime(_header.ExportedAt),
-            Deployment = _header.Deployment.Length > 0 ? _header.Deployment : null,
             Program = _header.Program.Length > 0 ? _header.Program : null,
             IsMove = _header.IsMove,
             Deployments = _deployments.Count,
@@ -176,9 +175,8 @@ internal sealed class ArchiveRules
             Names.ValidateNonEmpty(delivery.Function, "", "function's name");
         });
         Require(IsKey(delivery.Key), "an event is invalid");
-        bool isInScope =
-            target.Name == delivery.Target && (_header!.Program.Length == 0 || _header.Program == target.Name);
-        Require(isInScope && _deployments.Contains(target.Deployment), $"an event for '{target}' has no deployment");
+        bool hasDeployment = target.Name == delivery.Target && _deployments.Contains(target.Deployment);
+        Require(hasDeployment, $"an event for '{target}' has no deployment");
     }
 
     private void CheckHeader(ArchiveHeader header)
@@ -194,12 +192,9 @@ internal sealed class ArchiveRules
                     + $"{ArchiveFormat.Version}. Use the release that exported it, or a later one."
             );
         RequireName("the tenant's name", () => Names.ValidateTenant(header.Tenant, ""));
-        if (header.Deployment.Length > 0)
-            RequireName("the deployment's name", () => Names.ValidateDeployment(header.Deployment, ""));
         if (header.Program.Length > 0)
             RequireName("the program's name", () => ProgramId.Parse(header.Tenant, header.Program));
         RequireTime(header.ExportedAt);
-        Require(header is { IsMove: false } or { Deployment: "", Program: "" }, "only a whole tenant can move");
         Require(header.LinkEpoch is >= 0 and < 1L << 60, "its latest revocation of links is out of range");
         _header = header;
     }
@@ -219,8 +214,6 @@ internal sealed class ArchiveRules
             hasDeployment ? template.Version is > 0 and < int.MaxValue / 2 : template.Version == 0,
             "a version's number is out of range"
         );
-        bool isInScope = _header!.Deployment.Length == 0 || _header.Deployment == template.Deployment;
-        Require(isInScope, "a template is not of the deployment that the header names");
         var hash = BlobHash.Of(bytes.Span);
         var origin = new ProgramOrigin(
             template.Deployment,
@@ -255,7 +248,6 @@ internal sealed class ArchiveRules
             $"version {origin.Version} of '{origin.Deployment}' is repeated"
         );
         _deployments.Add(origin.Deployment);
-        Require(_header!.Program.Length == 0 || _deployments.Count == 1, "one program has several deployments");
     }
 
     private void CheckProgram(ArchivedProgram program)
@@ -265,8 +257,6 @@ internal sealed class ArchiveRules
         RequireName("a program's name", () => id = ProgramId.Parse(_header!.Tenant, program.Name));
         Require(id.Name == program.Name, "a program's name ends with a slash");
         ProgramOrigin origin = OriginOf(program.Template);
-        bool isInScope = _header!.Program.Length == 0 || (_header.Program == program.Name && Programs == 0);
-        Require(isInScope, $"'{id}' is not the one program that the header names");
         Require(id.Key.Length == 0 || id.Deployment == origin.Deployment, $"'{id}' has the code of another deployment");
         Require(
             id.Key.Length == 0 || !_startedModules.Contains(program.Template),

@@ -45,6 +45,7 @@ internal sealed class ArchivedHistory(Stream archive, CancellationToken cancella
     {
         var reader = new ArchiveReader(archive);
         ArchiveHeader header = await reader.ReadHeaderAsync(cancellationToken).ConfigureAwait(false);
+        name ??= header.Program.Length > 0 ? header.Program : null;
         List<string> names = [];
         bool isWanted = false;
         while (await reader.ReadAsync(cancellationToken).ConfigureAwait(false) is { } record)

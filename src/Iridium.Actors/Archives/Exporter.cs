@@ -3,7 +3,7 @@ using Iridium.Actors.Store;
 
 namespace Iridium.Actors.Archives;
 
-/// <summary>Writes a program, a deployment or a tenant to an archive. It needs only the store.</summary>
+/// <summary>Writes a tenant, or one program for the debugger, to an archive. It needs only the store.</summary>
 internal sealed class Exporter(
     ProgramStore store,
     string tenant,
@@ -42,7 +42,10 @@ internal sealed class Exporter(
             await SuspendAsync(now, announce).ConfigureAwait(false);
         try
         {
-            await WriteAllAsync(now, total).ConfigureAwait(false);
+            await WriteHeaderAsync(now, total).ConfigureAwait(false);
+            await (ProgramName is { } name ? WriteOneAsync(name, now) : WriteTenantAsync(now, total)).ConfigureAwait(
+                false
+            );
             if (store.Database.HasGoneBack || store.Database.Generation != generation)
                 throw new StoreUnavailableException("The store has gone back in time during the export. Export again.");
             var end = new ArchiveEnd { Programs = _rules.Programs };
@@ -63,33 +66,8 @@ internal sealed class Exporter(
     private async Task<long> CountAsync()
     {
         Names.ValidateTenant(tenant, nameof(tenant));
-        if (options is { Program: not null, Deployment: not null })
-            throw new ArgumentException("Export either a program or a deployment, not both.", nameof(options));
-        if (options is { Move: true } and not { Program: null, Deployment: null })
-            throw new ArgumentException(
-                "Only a whole tenant can move, because its deployments share its events. Move the tenant, or export "
-                    + "this part without a move.",
-                nameof(options)
-            );
-        if (options.Program is { } name)
-        {
-            return await store.FindWithPackedAsync(ProgramId.Parse(tenant, name)).ConfigureAwait(false) switch
-            {
-                null => throw new ProgramNotFoundException($"There is no program '{name}' in the tenant {tenant}."),
-                { Packed: not null } => throw new ProgramRejectedException(
-                    $"'{name}' has finished, and is kept with its run. Export its deployment instead."
-                ),
-                _ => 1,
-            };
-        }
-        if (options.Deployment is { } deployment)
-        {
-            Names.ValidateDeployment(deployment, nameof(options));
-            if (await store.Deployments.FindAsync(tenant, deployment).ConfigureAwait(false) is null)
-                throw new ProgramNotFoundException($"There is no deployment '{deployment}' in the tenant {tenant}.");
-            var versions = await store.Deployments.CountInstancesAsync(tenant, deployment, 0).ConfigureAwait(false);
-            return versions.Sum(version => version.Instances);
-        }
+        if (options.Program is not null)
+            return options.Move ? throw new ArgumentException("Only a whole tenant can move.", nameof(options)) : 1;
         return (await store.Tenants.FindAsync(tenant).ConfigureAwait(false))?.Usage.Programs
             ?? throw new ProgramNotFoundException($"There is no tenant '{tenant}'.");
     }
@@ -118,7 +96,6 @@ internal sealed class Exporter(
         {
             Format = ArchiveFormat.Version,
             Tenant = tenant,
-            Deployment = options.Deployment ?? "",
             Program = ProgramName ?? "",
             LinkEpoch = stored.LinkEpoch,
             ExportedAt = ArchiveFormat.TimeOf(now),
@@ -134,15 +111,30 @@ internal sealed class Exporter(
         await WriteAsync(new() { Settings = archived }).ConfigureAwait(false);
     }
 
+    private async Task WriteOneAsync(string name, DateTimeOffset now)
+    {
+        ProgramRecord program = await store.FindWithPackedAsync(ProgramId.Parse(tenant, name)).ConfigureAwait(false)
+            ?? throw new ProgramNotFoundException($"There is no program '{name}' in the tenant {tenant}.");
+        await foreach (
+            ProgramRows rows in _scanner.ReadAsync([program.Instance], cancellationToken).ConfigureAwait(false)
+        )
+            await WriteProgramAsync(rows, now).ConfigureAwait(false);
+        if (_rules.Programs > 0)
+            return;
+        // A packed instance has no rows, and its run has its history.
+        await WriteVersionsAsync(program.Origin.Deployment).ConfigureAwait(false);
+        var runs = new LogRecords(new EventExport(store.Database, tenant, name), cancellationToken);
+        await WriteLogAsync(runs.ReadRunsAsync()).ConfigureAwait(false);
+    }
+
     /// <remarks>
     /// While programs run, the inbox comes before them. An event that is delivered meanwhile is then in both places,
     /// where its instance recognizes it, and never in neither. In a move it comes last, so its runs stay the newest.
     /// </remarks>
-    private async Task WriteAllAsync(DateTimeOffset now, long total)
+    private async Task WriteTenantAsync(DateTimeOffset now, long total)
     {
-        var events = new EventExport(store.Database, tenant, options.Deployment, ProgramName);
+        var events = new EventExport(store.Database, tenant, program: null);
         var log = new LogRecords(events, cancellationToken);
-        await WriteHeaderAsync(now, total).ConfigureAwait(false);
         await WriteDeploymentsAsync().ConfigureAwait(false);
         await WriteLogAsync(log.ReadEventsAsync()).ConfigureAwait(false);
         if (!options.Move)
@@ -195,25 +187,15 @@ internal sealed class Exporter(
             await WriteAsync(new() { Deletions = deletions }).ConfigureAwait(false);
     }
 
-    private IAsyncEnumerable<T> ReadAllAsync<T>(Func<T?, Task<IReadOnlyList<T>>> readAfter)
-        where T : class => Paging.ReadAllAsync(Page, readAfter, cancellationToken);
-
-    private IAsyncEnumerable<ProgramRecord> ListAsync() =>
-        options.Program is { } name
-            ? ReadAllAsync<ProgramRecord>(async _ =>
-                await store.FindProgramAsync(ProgramId.Parse(tenant, name)).ConfigureAwait(false) is { } only
-                    ? [only]
-                    : []
-            )
-            : store.Catalog.ReadAllAsync(tenant, new() { Deployment = options.Deployment }, cancellationToken);
+    private IAsyncEnumerable<ProgramRecord> ListAsync() => store.Catalog.ReadAllAsync(tenant, new(), cancellationToken);
 
     private async Task WriteDeploymentsAsync()
     {
-        if (options.Deployment is { } only)
-            await WriteVersionsAsync(only).ConfigureAwait(false);
-        if (options.Deployment is not null || options.Program is not null)
-            return;
-        var deployments = ReadAllAsync<DeploymentRecord>(last => store.Deployments.ListAsync(tenant, last?.Name, Page));
+        var deployments = Paging.ReadAllAsync<DeploymentRecord>(
+            Page,
+            last => store.Deployments.ListAsync(tenant, last?.Name, Page),
+            cancellationToken
+        );
         await foreach (DeploymentRecord deployment in deployments.ConfigureAwait(false))
             await WriteVersionsAsync(deployment.Name).ConfigureAwait(false);
     }

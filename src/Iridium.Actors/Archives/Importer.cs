@@ -64,10 +64,12 @@ internal sealed class Importer(
         await using (_session.ConfigureAwait(false))
         {
             await _session.BeginAsync(cancellationToken).ConfigureAwait(false);
-            await store.Events.TrimIdsAsync(_session.TenantId).ConfigureAwait(false);
             ArchiveHeader header = await reader.ReadHeaderAsync(cancellationToken).ConfigureAwait(false);
-            _session.JoinsDeployment = header.Program.Length > 0;
-            _session.RoutesOwnEvents = header.IsMove;
+            if (header.Program.Length > 0)
+                throw new InvalidArchiveException(
+                    $"The archive has only the program '{header.Program}', for `iridium debug`. Nothing was imported. "
+                        + "Export the whole tenant to import it."
+                );
             // A link names its tenant, so under another name none of them arrives.
             _session.LinkEpoch = header.Tenant == tenant ? header.LinkEpoch : 0;
             while (await TryAddNextAsync(reader, cancellationToken).ConfigureAwait(false))
@@ -83,7 +85,6 @@ internal sealed class Importer(
         progress?.Report(new OperationProgress(rules.Programs, rules.Programs));
         return new ImportSummary
         {
-            Id = PauseTable.Format(_session.Id),
             Tenant = tenant,
             Archive = rules.Summary,
             Omissions = _omissions,
@@ -241,6 +242,9 @@ internal sealed class Importer(
             },
         };
         _batch.AddVersion(version);
+        // A version without an origin counts as never used, and would be pruned before its packed instances are.
+        if (version.Handlers is not null)
+            AddOrigin(new OriginKey(tenant, rules.OriginOf(archived.Template)));
 
         string? ReadSchedules()
         {
@@ -306,9 +310,13 @@ internal sealed class Importer(
             throw new QuotaExceededException(
                 nameof(TenantLimits.MaxFuelPerCall),
                 $"The script '{_program.Record.Id}' ran without a limit on its fuel, which only the tenant "
-                    + $"{ProgramId.DefaultTenant} allows. Nothing was imported. Import it there, or leave it out."
+                    + $"{ProgramId.DefaultTenant} allows. Nothing was imported. Import it there, or delete it first."
             );
-        var origin = OriginKey.Of(_program.Record with { Origin = rules.OriginOf(identity.Template) });
+        AddOrigin(OriginKey.Of(_program.Record with { Origin = rules.OriginOf(identity.Template) }));
+    }
+
+    private void AddOrigin(OriginKey origin)
+    {
         if (_origins.Add(origin))
             _batch.Origins.Add(origin);
     }
@@ -389,7 +397,7 @@ internal sealed class Importer(
         var identity = EventIdentity.Of(header);
         DateTimeOffset at = ArchiveFormat.ToTime(publishedAt);
         _batch.AddRow(whole.Length, write =>
-            store.Events.Insert(write, _session.TenantId, identity, header, whole, at, _session.Id)
+            store.Events.Insert(write, _session.TenantId, identity, header, whole, at, isImported: true)
         );
         return new RoutedEvent(_session.TenantId, EventLog.NumberOf(_session.TenantId, identity), header, at);
     }
@@ -402,7 +410,7 @@ internal sealed class Importer(
             return;
         RoutedEvent routed = added with { PinnedVersion = delivery.HasPinnedVersion ? delivery.PinnedVersion : null };
         var route = new EventRoute(delivery.Target, delivery.Function, delivery.IsSerial, delivery.Key);
-        _batch.AddRow(0, write => _session.Events.AddDelivery(write, routed, whole, route, delivery.Routing));
+        _batch.AddRow(0, write => _session.Events.AddDelivery(write, routed, route, delivery.Routing));
     }
 
     private void AddSettings(ArchivedSettings settings, ArchiveReader reader)
@@ -435,6 +443,6 @@ internal sealed class Importer(
         Notice notice = archived.HasCall
             ? new Notice(InboxKind.Result, target, archived.Key) { Awaits = watched, Call = archived.Call }
             : Notice.OfWatch(target, archived.Key, watched, archived.Function, archived.Arguments.ToArrayWithoutCopy());
-        _batch.AddRow(archived.Arguments.Length, write => Notices.Stage(write, notice, archived.IsDue, _session.Id));
+        _batch.AddRow(archived.Arguments.Length, write => Notices.Put(write, notice, archived.IsDue));
     }
 }

@@ -75,10 +75,8 @@ internal static class PlacementPolicy
     )
     {
         CatalogState state = record.State;
-        if (record.IsStaged)
-            return Wait("it is being imported");
         if (record.Suspension is not null)
-            return Suspended($"the program '{record.Id}'", record.Id.Name);
+            return Suspended($"the program '{record.Id}'");
         if (state.ReservedUntil > now)
         {
             Coverage.Reach(RareBranch.ProgramReserved);
@@ -269,13 +267,11 @@ internal static class PlacementPolicy
 
     public static Placement Fail(FailureKind kind, string message) => new Placement.Refuse(new Failed(kind, message));
 
-    /// <param name="arguments">The arguments of the command that resumes it.</param>
-    public static Placement Suspended(string subject, string arguments) =>
+    public static Placement Suspended(string subject) =>
         new Placement.Refuse(
             new Busy(
                 $"{subject} is suspended, because it was imported or moved. If no other copy of it runs, "
-                    + $"`iridium resume {arguments}` lets it continue after an import, "
-                    + "and `iridium resume --all` after a move"
+                    + "`iridium resume --all` lets its whole tenant continue"
             )
             {
                 IsSuspended = true,

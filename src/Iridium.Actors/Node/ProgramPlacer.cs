@@ -200,10 +200,10 @@ internal sealed class ProgramPlacer(
         if (CheckState(tenant, template.Deployment, latest?.State ?? DeploymentState.Active) is { } paused)
             return paused;
         if (latest is { IsSuspended: true })
-            return Suspended($"the deployment '{template.Deployment}'", $"--deployment {template.Deployment}");
+            return Suspended($"the deployment '{template.Deployment}'");
         // The store would refuse the creation, without saying why.
-        if (latest is null && await IsMovedAsync(tenant).ConfigureAwait(false))
-            return Suspended($"the tenant {tenant.Name}", "--all");
+        if (latest is null && await HasTransferAsync(tenant).ConfigureAwait(false))
+            return Suspended($"the tenant {tenant.Name}");
         Needs needs = await NeedsOfAsync(tenant, template, creation.Node).ConfigureAwait(false);
         request = Judge(request, needs, membership.View);
         if (FindOtherNode(request, needs, membership.View) is { } elsewhere)
@@ -305,9 +305,6 @@ internal sealed class ProgramPlacer(
             Level = template.OldestLevel,
         };
 
-    private async Task<bool> IsMovedAsync(Tenant tenant) =>
-        await session
-            .ReadAsync(store => store.Pauses.FindMoveAsync(tenant.Name), CancellationToken.None)
-            .ConfigureAwait(false)
-            is not null;
+    private Task<bool> HasTransferAsync(Tenant tenant) =>
+        session.ReadAsync(store => store.Pauses.HasTransferAsync(tenant.Name), CancellationToken.None);
 }

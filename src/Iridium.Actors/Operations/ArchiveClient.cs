@@ -6,12 +6,9 @@ using Iridium.Actors.Tenants;
 
 namespace Iridium.Actors.Operations;
 
-/// <summary>Exports, imports and resumes the programs of one tenant, and tells the nodes what has changed.</summary>
+/// <summary>Exports, imports and resumes one tenant, and tells the nodes what has changed.</summary>
 internal sealed class ArchiveClient(string tenant, ClientContext context)
 {
-    /// <summary>Keeps each transaction short when many programs are resumed.</summary>
-    private const int Page = 500;
-
     public async Task<ArchiveSummary> ExportAsync(
         Stream destination,
         ExportOptions options,
@@ -23,7 +20,7 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
         {
             Keys = new SecretKeys(context.Options.Secrets),
         };
-        string action = $"export {options.Program ?? options.Deployment ?? "the tenant"}";
+        string action = $"export {options.Program ?? "the tenant"}";
         Task<ArchiveSummary> exporting = exporter.RunAsync(node.Clock.Now, AnnounceAsync);
         return await context.Audit.RecordAsync(tenant, action, exporting, Describe).ConfigureAwait(false);
     }
@@ -47,7 +44,7 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
         Task<ImportSummary> importing = importer.RunAsync(source, progress, cancellationToken);
         ImportSummary import = await context
             .Audit.RecordAsync(tenant, "import an archive", importing, done =>
-                $"import {done.Id}, {Describe(done.Archive)} of tenant {done.Archive.Tenant}"
+                $"{Describe(done.Archive)} of tenant {done.Archive.Tenant}"
             )
             .ConfigureAwait(false);
         await RefreshAsync().ConfigureAwait(false);
@@ -61,21 +58,14 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
         }
     }
 
-    public async Task<long> ResumeAsync(ResumeOptions options, CancellationToken cancellationToken)
+    public async Task<long> ResumeAsync(CancellationToken cancellationToken)
     {
-        long? import = options.Import is { } id ? PauseTable.Parse(id, nameof(options)) : null;
-        if (options.Deployment is not null)
-            Names.ValidateDeployment(options.Deployment, nameof(options));
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        Task<long?> resuming = options.Deployment is { } deployment
-            ? ResumeAsync(store, deployment, import, cancellationToken)
-            : store.Pauses.EndAsync(tenant, import);
-        string action = $"resume {options.Deployment ?? "all deployments"} after an import or a move";
         long? resumed = await context
             .Audit.RecordAsync(
                 tenant,
-                action,
-                resuming,
+                "resume all deployments after an import or a move",
+                store.Pauses.EndTransferAsync(tenant),
                 programs => $"{programs} programs",
                 programs => programs is not null
             )
@@ -86,54 +76,13 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
             return count;
         }
         // A script that moves a tenant must not go on to delete the source after a misspelled name.
-        bool isFiltered = options != new ResumeOptions();
-        return isFiltered || await store.Tenants.FindAsync(tenant).ConfigureAwait(false) is null
-            ? throw new ProgramNotFoundException(
-                $"The tenant {tenant} has no suspended deployment or program that matches."
-            )
+        return await store.Tenants.FindAsync(tenant).ConfigureAwait(false) is null
+            ? throw new ProgramNotFoundException($"There is no tenant '{tenant}'.")
             : 0;
-    }
-
-    /// <summary>Resumes one program, and lets its deployment create the instances that it may call.</summary>
-    public async Task ResumeAsync(ProgramStore store, ProgramRecord program)
-    {
-        await ResumeDeploymentsAsync(store, program.Origin.Deployment, import: null).ConfigureAwait(false);
-        await store.Pauses.ResumeAsync([program]).ConfigureAwait(false);
-    }
-
-    /// <returns>Whether any was suspended.</returns>
-    public async Task<bool> ResumeDeploymentsAsync(ProgramStore store, string? deployment, long? import)
-    {
-        long versions = await store.Pauses.ResumeDeploymentsAsync(tenant, deployment, import).ConfigureAwait(false);
-        if (versions > 0)
-            await RefreshAsync().ConfigureAwait(false);
-        return versions > 0;
     }
 
     private static string Describe(ArchiveSummary archive) =>
         $"{archive.Programs} programs{(archive.IsMove ? " in a move" : "")}";
-
-    /// <returns>The number of programs; null if nothing of the deployment was suspended.</returns>
-    private async Task<long?> ResumeAsync(
-        ProgramStore store,
-        string deployment,
-        long? import,
-        CancellationToken cancellationToken
-    )
-    {
-        bool hasDeployments = await ResumeDeploymentsAsync(store, deployment, import).ConfigureAwait(false);
-        IAsyncEnumerable<ProgramRecord> programs = store
-            .Catalog.ReadAllAsync(
-                tenant,
-                new ProgramQuery { Status = ProgramStatus.Suspended, Deployment = deployment },
-                cancellationToken
-            )
-            .Where(program => import is null || program.Suspension == import);
-        long resumed = 0;
-        await foreach (ProgramRecord[] page in programs.Chunk(Page).ConfigureAwait(false))
-            resumed += await store.Pauses.ResumeAsync(page).ConfigureAwait(false);
-        return resumed > 0 || hasDeployments ? resumed : null;
-    }
 
     /// <remarks>
     /// A node that misses the message is fenced at its next commit, and reads the change with its lease.

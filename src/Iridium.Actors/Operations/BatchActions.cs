@@ -74,10 +74,6 @@ internal sealed class BatchActions(
         if (batch.Action == JobAction.Retry)
             listed.RemoveAll(program => !batch.AppliesTo(program, node.Clock.Now));
         HashSet<long> matching = [.. listed.Select(program => program.Record.Instance)];
-        if (batch.Action == JobAction.Resume && listed.Exists(one => one.Record.Suspension is not null))
-            await new ArchiveClient(tenant.Name, context)
-                .ResumeDeploymentsAsync(store, batch.Query.Deployment, import: null)
-                .ConfigureAwait(false);
         using var retries = new SemaphoreSlim(MaxConcurrentRetries);
         DateTimeOffset lastRetry = node.Clock.Now + RetryPeriod;
         return await Task.WhenAll(programs.Select(ActAsync)).ConfigureAwait(false);
@@ -246,7 +242,7 @@ internal sealed class BatchActions(
         (receipt.Verdict, batch.Action) switch
         {
             (BatchVerdict.Done, JobAction.Call) => await AwaitResultAsync(program, row).ConfigureAwait(false),
-            (BatchVerdict.Done, JobAction.Delete or JobAction.Resume) => Change(program, row),
+            (BatchVerdict.Done, JobAction.Delete) => Change(program, row),
             (BatchVerdict.Done, _) => Decided(program, JobOutcomeStatus.Succeeded, receipt.Detail),
             (BatchVerdict.NothingToDo, JobAction.Delete) => Postpone(program, receipt.Detail),
             (BatchVerdict.Failed, _) => Decided(program, JobOutcomeStatus.Failed, receipt.Detail),
@@ -265,8 +261,6 @@ internal sealed class BatchActions(
             case JobAction.Resume when isFaulted:
                 return await OverwriteAsync(program, row, Quarantine.Resume(row.State, batch.Skip, now))
                     .ConfigureAwait(false);
-            case JobAction.Resume when row.Suspension is not null:
-                return Change(program, row);
             case JobAction.Dismiss when row.OpenFailures > 0:
                 return Change(program, row);
             case var _ when BatchDefinition.HasEnded(row):

@@ -90,7 +90,7 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
             JobAction.Retry => isLiveService && (Instances is not null || !HasClosedItsFailures(row)),
             JobAction.Dismiss => row.OpenFailures > 0,
             JobAction.Cancel => isLiveService && MayBeInCall(program, now),
-            JobAction.Resume => row.State.Status == ProgramStatus.Faulted || row.Suspension is not null,
+            JobAction.Resume => row.State.Status == ProgramStatus.Faulted && row.Suspension is null,
             JobAction.Terminate => !HasEnded(row),
             _ => true,
         };

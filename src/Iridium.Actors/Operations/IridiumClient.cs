@@ -578,10 +578,8 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return new ArchiveClient(tenant, context).ImportAsync(archive, isOperator: false, progress, cancellationToken);
     }
 
-    public Task<long> ResumeImportedAsync(
-        ResumeOptions? options = null,
-        CancellationToken cancellationToken = default
-    ) => new ArchiveClient(tenant, context).ResumeAsync(options ?? new(), cancellationToken);
+    public Task<long> ResumeImportedAsync(CancellationToken cancellationToken = default) =>
+        new ArchiveClient(tenant, context).ResumeAsync(cancellationToken);
 
     IIridiumClient IIridiumClient.ForTenant(string tenant) => ForTenant(tenant);
 

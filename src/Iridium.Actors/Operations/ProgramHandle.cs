@@ -394,20 +394,17 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         ProgramRecord record = await FindNamedAsync("can be faulted", cancellationToken).ConfigureAwait(false);
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         if (record.Suspension is not null)
-        {
-            await new ArchiveClient(id.Tenant, context).ResumeAsync(store, record).ConfigureAwait(false);
-            if (record.State.Status != ProgramStatus.Faulted)
-                return;
-        }
+            throw new ProgramRejectedException(
+                $"The tenant of '{id}' was imported or moved, and is resumed only as a whole. If no other copy of it "
+                    + "runs, use `iridium resume --all`."
+            );
         bool isResumed =
             record.State.Status == ProgramStatus.Faulted
             && await store
                 .OverwriteAsync(record, Quarantine.Resume(record.State, skip, node.Clock.Now))
                 .ConfigureAwait(false);
         if (!isResumed)
-            throw new ProgramRejectedException(
-                $"The program '{id}' is not faulted or suspended, so there is nothing to resume."
-            );
+            throw new ProgramRejectedException($"The program '{id}' is not faulted, so there is nothing to resume.");
     }
 
     private async Task MoveToAsync(string node, CancellationToken cancellationToken)

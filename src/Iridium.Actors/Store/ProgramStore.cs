@@ -130,11 +130,8 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
     public Task<CommitOutcome> CommitAsync(ProgramCommit commit) =>
         commit.Kind == CommitKind.Create ? CreateAsync(commit) : Writer.CommitAsync(commit);
 
-    public async Task<ProgramRecord?> FindProgramAsync(ProgramId id)
-    {
-        var found = database.FindAsync(CatalogTable.ByName(id), row => CatalogTable.Read(row, id.Tenant));
-        return await found.ConfigureAwait(false) is { IsStaged: false } program ? program : null;
-    }
+    public Task<ProgramRecord?> FindProgramAsync(ProgramId id) =>
+        database.FindAsync(CatalogTable.ByName(id), row => CatalogTable.Read(row, id.Tenant));
 
     /// <summary>Also finds an instance that is <see cref="ProgramRecord.Packed"/>, for those who only read.</summary>
     public async Task<ProgramRecord?> FindWithPackedAsync(ProgramId id) =>

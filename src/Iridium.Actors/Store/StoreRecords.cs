@@ -66,9 +66,6 @@ internal sealed record ProgramRecord(
 
     public long OpenFailures => Math.Max(0, State.UnobservedFailures - DismissedFailures);
 
-    /// <summary>Whether the row belongs to an import that has not been published.</summary>
-    public bool IsStaged { get; init; }
-
     /// <summary>Its history and output, if it has no row because its run has taken its place.</summary>
     public PackedInstance? Packed { get; init; }
 }

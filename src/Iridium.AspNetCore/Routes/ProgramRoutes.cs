@@ -90,7 +90,7 @@ internal static class ProgramRoutes
                 .AsClusterWide()
                 .Runs<NodeRequest>(MoveAsync),
             Post("resumeProgram", $"{Program}/-/resume", IridiumRoles.Operate)
-                .WithSummary("Lets a faulted or suspended program run again.")
+                .WithSummary("Lets a faulted program run again.")
                 .WithParameters(Skip)
                 .Runs(async request =>
                     await (await FindAsync(request)).ResumeAsync(request.Flag(Skip), request.Cancellation)

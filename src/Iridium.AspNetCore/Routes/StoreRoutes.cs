@@ -16,17 +16,9 @@ internal sealed record ResumeResult(long Programs);
 /// </remarks>
 internal sealed class StoreRoutes(IServiceProvider services)
 {
-    private static readonly ApiParameter Deployment = new("deployment", "string", "Only this deployment.");
-
-    private static readonly ApiParameter Program = new("program", "string", "Only this program, such as cart/ada.");
+    private static readonly ApiParameter Program = new("program", "string", "Only this program, for the debugger.");
 
     private static readonly ApiParameter Move = new("move", "boolean", "Whether to suspend and move the tenant.");
-
-    private static readonly ApiParameter Import = new(
-        "import",
-        "string",
-        "Only what the import with this id has added."
-    );
 
     private static readonly ApiParameter Tenant = new("tenant", "string", "Only this tenant.");
 
@@ -35,22 +27,21 @@ internal sealed class StoreRoutes(IServiceProvider services)
     public ApiRoute[] All =>
         [
             Post("export", "/export", IridiumRoles.Admin)
-                .WithSummary("Streams an archive of the tenant, a deployment or a program.")
-                .WithParameters(Deployment, Program, Move)
+                .WithSummary("Streams an archive of the tenant, or of one program.")
+                .WithParameters(Program, Move)
                 .AsCostly()
                 .Writes<Stream>(ExportAsync),
             Post("import", "/import", IridiumRoles.Admin)
                 .WithSummary(
-                    "Imports the archive in the body into the tenant, entirely or not at all. "
-                        + "Its programs stay suspended."
+                    "Imports the archive in the body as the tenant, which must have no deployments, programs or "
+                        + "events. It stays suspended."
                         + RolloutRoutes.ProgressNote
                 )
                 .AsCostly()
                 .Accepts<Stream>()
                 .Writes<ImportSummary>(ImportAsync),
             Post("resumePrograms", "/resume", IridiumRoles.Admin)
-                .WithSummary("Lets the programs and deployments run that an import or a move has suspended.")
-                .WithParameters(Import, Deployment)
+                .WithSummary("Lets the tenant run after its import, or calls its move off.")
                 .Returns(ResumeAsync),
             Post("verifyStore", "/store/verify", IridiumRoles.Admin)
                 .WithSummary($"Checks the store's checksums, gaps, references and usage.{RolloutRoutes.ProgressNote}")
@@ -69,12 +60,7 @@ internal sealed class StoreRoutes(IServiceProvider services)
 
     private static async Task ExportAsync(ApiRequest request)
     {
-        var options = new ExportOptions
-        {
-            Deployment = request.Text(Deployment),
-            Program = request.Text(Program),
-            Move = request.Flag(Move),
-        };
+        var options = new ExportOptions { Program = request.Text(Program), Move = request.Flag(Move) };
         HttpResponse response = request.Context.Response;
         response.ContentType = BinaryType;
         request.Context.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
@@ -128,9 +114,8 @@ internal sealed class StoreRoutes(IServiceProvider services)
 
     private static async Task<ResumeResult> ResumeAsync(ApiRequest request)
     {
-        var options = new ResumeOptions { Import = request.Text(Import), Deployment = request.Text(Deployment) };
         request.RemoveDeadline();
-        long programs = await request.Client.ResumeImportedAsync(options, request.Cancellation);
+        long programs = await request.Client.ResumeImportedAsync(request.Cancellation);
         return new ResumeResult(programs);
     }
 

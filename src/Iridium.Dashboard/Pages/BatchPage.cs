@@ -31,7 +31,7 @@ internal static class BatchPage
         (JobAction.Dismiss, "The failures of each program are marked as dealt with."),
         (JobAction.Cancel, "The calls in flight are cancelled. CancelledError is raised where they wait."),
         (JobAction.Call, "The function is called once in each program."),
-        (JobAction.Resume, "Each program that is faulted or suspended runs again."),
+        (JobAction.Resume, "Each program that is faulted runs again."),
         (JobAction.Terminate, "Each program stops for good, and its data is kept."),
         (JobAction.Delete, "Each program is deleted with its state and history. This cannot be undone."),
     ];

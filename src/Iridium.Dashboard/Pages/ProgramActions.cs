@@ -69,8 +69,6 @@ internal static class ProgramActions
     {
         ProgramId id = program.Id;
         string link = visit.Link("resume", id);
-        if (program.Status == ProgramStatus.Suspended)
-            return Button(link, "Resume", $"Let {id.Name} run? Make sure that no other copy of it runs.");
         if (program.Status != ProgramStatus.Faulted)
             return None;
         Html resume = Button(link, "Resume", $"Let {id.Name} run again? It may crash its node again.");

@@ -16,8 +16,7 @@ internal static class ArchiveCommands
     private static Command Export()
     {
         var file = new TextArgument("file", "The archive to write, or - for standard output");
-        var deployment = new TextOption("--deployment", "name", "Only this deployment");
-        var program = new TextOption("--program", "deployment/key", "Only this program");
+        var program = new TextOption("--program", "deployment/key", "Only this program, for `iridium debug`");
         var move = new FlagOption(
             "--move",
             "Suspend the whole tenant first, so that it can continue where the archive is imported"
@@ -29,18 +28,13 @@ internal static class ArchiveCommands
         );
         return new ClientCommand(
             "export",
-            "Write a tenant, a deployment or a program to an archive",
-            [file, deployment, program, move, store],
+            "Write a tenant or one program to an archive",
+            [file, program, move, store],
             session =>
                 ExportAsync(
                     session,
                     session.Get(file),
-                    new ExportOptions
-                    {
-                        Deployment = session.Get(deployment),
-                        Program = session.Get(program),
-                        Move = session.Get(move),
-                    },
+                    new ExportOptions { Program = session.Get(program), Move = session.Get(move) },
                     session.Get(store)
                 )
         );
@@ -51,7 +45,7 @@ internal static class ArchiveCommands
         var file = new TextArgument("file", "The archive to read, or - for standard input");
         return new ClientCommand(
             "import",
-            "Add an archive's programs, suspended, to the tenant that they came from or to --tenant",
+            "Create a suspended tenant from an archive, under its own name or that of --tenant",
             [file],
             session => ImportAsync(session, session.Get(file))
         );
@@ -61,50 +55,35 @@ internal static class ArchiveCommands
     {
         var program = new OptionalArgument("program", "deployment or deployment/key");
         var skip = new FlagOption("--skip", "Fail the call that caused the quarantine instead of running it again");
-        var import = new TextOption("--import", "id", "All that this import has added");
-        var deployment = new TextOption("--deployment", "name", "This deployment and its suspended programs");
         var batch = new BatchOptions("resume", "Resumed");
-        batch.All.Description =
-            "All faulted and suspended programs of the deployment; without one, all that is suspended in the tenant";
+        batch.All.Description = "All faulted programs of the deployment; without one, the imported or moved tenant";
         return new ClientCommand(
             "resume",
-            "Let a faulted program run again, or programs that an import or a move has suspended",
-            [program, skip, import, deployment, .. batch.Options],
+            "Let a faulted program run again, or a tenant that an import or a move has suspended",
+            [program, skip, .. batch.Options],
             session =>
             {
                 string? name = session.Get(program);
-                var options = new ResumeOptions { Import = session.Get(import), Deployment = session.Get(deployment) };
-                bool isForSuspended = options != new ResumeOptions();
-                if (name is not null && !isForSuspended && batch.AreGiven(session))
-                    return batch.RunAsync(session, name, body => body with { Skip = session.Get(skip) });
-                bool isMany = session.Get(batch.All) || isForSuspended;
-                bool hasOthers = name is not null || session.Get(skip) || batch.AreGivenBesideAll(session);
-                if (isMany ? hasOthers : name is null)
-                {
-                    const string Next =
-                        "give one program; a deployment with a filter or --all; "
-                        + "or only --import, --deployment or --all";
-                    throw session.Misuse("it is unclear what to resume", Next);
-                }
-                return isMany ? ResumeAsync(session, options) : ResumeAsync(session, name!, session.Get(skip));
+                if (name is not null)
+                    return batch.AreGiven(session)
+                        ? batch.RunAsync(session, name, body => body with { Skip = session.Get(skip) })
+                        : ResumeAsync(session, name, session.Get(skip));
+                if (session.Get(batch.All) && !session.Get(skip) && !batch.AreGivenBesideAll(session))
+                    return ResumeTenantAsync(session);
+                const string Next = "give one program; a deployment with a filter or --all; or only --all";
+                throw session.Misuse("it is unclear what to resume", Next);
             }
         );
     }
 
     private static async Task ExportAsync(ClientSession session, string path, ExportOptions options, string? store)
     {
-        if (options is { Deployment: not null, Program: not null })
-            throw session.Misuse("--deployment and --program exclude each other", "give one of them");
-        if (options is { Move: true } and not { Deployment: null, Program: null })
-            throw session.Misuse("only a whole tenant can move", "leave out --move, or --deployment and --program");
+        if (options is { Move: true, Program: not null })
+            throw session.Misuse("only a whole tenant can move", "leave out --move or --program");
         string tenant = session.Tenant ?? ProgramId.DefaultTenant;
         // An export that is interrupted has read data too. The location can contain a password.
         if (store is not null)
-            session.Audit(
-                store,
-                tenant,
-                $"export {options.Program ?? options.Deployment ?? "the tenant"} with --store"
-            );
+            session.Audit(store, tenant, $"export {options.Program ?? "the tenant"} with --store");
         ArchiveSummary archive;
         try
         {
@@ -122,8 +101,8 @@ internal static class ArchiveCommands
             when (failure is IridiumException or ArgumentException or IOException or UnauthorizedAccessException)
         {
             string next = options.Move
-                ? "correct this and export again; if the move has suspended anything, that stays so until "
-                    + "`iridium resume`"
+                ? "correct this and export again; if the move has suspended the tenant, that stays so until "
+                    + "`iridium resume --all`"
                 : "correct this and export again";
             string message =
                 failure is HttpIOException
@@ -141,12 +120,7 @@ internal static class ArchiveCommands
     /// </summary>
     private static async Task<ArchiveSummary> DownloadAsync(ClientSession session, Stream file, ExportOptions options)
     {
-        string path = ApiPath.WithQuery(
-            "/export",
-            ("deployment", options.Deployment),
-            ("program", options.Program),
-            ("move", options.Move)
-        );
+        string path = ApiPath.WithQuery("/export", ("program", options.Program), ("move", options.Move));
         using HttpResponseMessage response = await session.Api.OpenAsync(HttpMethod.Post, path);
         Stream body = await response.Content.ReadAsStreamAsync(session.Interrupted);
         return await IridiumArchive.CheckAsync(body, file, options.Progress, session.Interrupted);
@@ -209,7 +183,7 @@ internal static class ArchiveCommands
         string programs = ClientSession.Count(import.Archive.Programs, "program");
         string omissions = string.Concat(import.Omissions.Select(omission => $"\nLeft out: {omission}"));
         return $"Imported {programs} into the tenant {import.Tenant}, suspended.{caution}{omissions}\n"
-            + $"`iridium resume --import {import.Id} --tenant {import.Tenant}` lets them run.";
+            + $"`iridium resume --all --tenant {import.Tenant}` lets them run.";
     }
 
     private static async Task<string> ReadTenantAsync(Stream file, string path, CancellationToken interrupted)
@@ -228,11 +202,8 @@ internal static class ArchiveCommands
         session.Report($"Resumed {program}.");
     }
 
-    private static async Task ResumeAsync(ClientSession session, ResumeOptions options)
-    {
-        string path = ApiPath.WithQuery("/resume", ("import", options.Import), ("deployment", options.Deployment));
-        session.Print(await session.Api.PostAsync<ResumeResult>(path), result =>
+    private static async Task ResumeTenantAsync(ClientSession session) =>
+        session.Print(await session.Api.PostAsync<ResumeResult>("/resume"), result =>
             $"Resumed {ClientSession.Count(result.Programs, "program")}."
         );
-    }
 }

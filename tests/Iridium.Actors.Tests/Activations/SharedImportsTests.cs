@@ -64,8 +64,8 @@ public sealed class SharedImportsTests : IDisposable
         Assert.InRange(_store.Scalar("SELECT MAX(LENGTH(data)) FROM iridium_snapshot"), 1, 15_000);
 
         await using TestNode target = await TestNode.StartAsync(":memory:");
-        ImportSummary import = await target.Client.ImportAsync(archive);
-        await target.Client.ResumeImportedAsync(new ResumeOptions { Import = import.Id });
+        await target.Client.ImportAsync(archive);
+        await target.Client.ResumeImportedAsync();
         await AssertApartAsync(target, "fourth", isUpgraded: true);
     }
 

@@ -123,8 +123,8 @@ public sealed class SuccessorTests : IAsyncLifetime
         await RemoveChildAsync(Removal.Deletion);
         IridiumClient moved = _node.Client.ForTenant("globex");
 
-        ImportSummary import = await moved.ImportAsync(await Client.ExportAsync());
-        await moved.ResumeImportedAsync(new ResumeOptions { Import = import.Id });
+        await moved.ImportAsync(await Client.ExportAsync());
+        await moved.ResumeImportedAsync();
 
         await AssertEndedAsync(moved, run, hasSuccessor: false);
     }
@@ -134,8 +134,8 @@ public sealed class SuccessorTests : IAsyncLifetime
     {
         CallId run = await RunAndSleepAsync();
         IridiumClient moved = _node.Client.ForTenant("globex");
-        ImportSummary import = await moved.ImportAsync(await Client.ExportAsync());
-        await moved.ResumeImportedAsync(new ResumeOptions { Import = import.Id });
+        await moved.ImportAsync(await Client.ExportAsync());
+        await moved.ResumeImportedAsync();
 
         _time.Advance(TimeSpan.FromSeconds(1_000_000_001));
 
@@ -155,8 +155,8 @@ public sealed class SuccessorTests : IAsyncLifetime
         {
             client = _node.Client.ForTenant("globex");
             await client.ImportAsync(await Client.ExportAsync());
-            await client.GetProgram("parent").ResumeAsync();
             await client.GetProgram("child").DeleteAsync();
+            await client.ResumeImportedAsync();
         }
         else
         {
@@ -305,9 +305,9 @@ public sealed class SuccessorTests : IAsyncLifetime
         await RemoveChildAsync(removal);
         IridiumClient moved = _node.Client.ForTenant("globex");
 
-        ImportSummary import = await moved.ImportAsync(await Client.ExportAsync());
+        await moved.ImportAsync(await Client.ExportAsync());
         await moved.GetDeploymentHandle("parent").SetStateAsync(DeploymentState.Active);
-        await moved.ResumeImportedAsync(new ResumeOptions { Import = import.Id });
+        await moved.ResumeImportedAsync();
 
         await AssertEndedAsync(moved, run, hasSuccessor: removal == Removal.DeletionAndSuccessor);
     }

@@ -194,7 +194,7 @@ public sealed class DamageTests : IDisposable
         do
         {
             await node.AssertIntactAsync();
-            await node.Client.ExportAsync(new ExportOptions { Deployment = "counter" });
+            await node.Client.ExportAsync();
         } while (!load.IsCompleted);
         await load;
 

@@ -24,8 +24,9 @@ public sealed class ImportTests : IAsyncLifetime
 
     private static readonly Dictionary<string, Action<List<ArchiveRecord>>> Forgeries = new()
     {
-        ["has format 3"] = records => records[0].Header.Format = 3,
+        ["has format 99"] = records => records[0].Header.Format = 99,
         ["1.0.0-rc.3 or earlier"] = records => records[0].Header.Format = 2,
+        ["has only the program 'counter/a'"] = records => records[0].Header.Program = "counter/a",
         ["one header"] = records => records.Insert(records.Count - 1, records[0]),
         ["tenant's name is invalid"] = records => records[0].Header.Tenant = "#1",
         ["has another hash"] = records => records.Find(record => record.HasImage)!.Image = ByteString.CopyFrom(1, 2),
@@ -38,8 +39,8 @@ public sealed class ImportTests : IAsyncLifetime
         ["version of 'counter/00001' is missing"] = records => records.RemoveAll(record => record.Version is not null),
         ["control characters"] = records => LastProgram(records).Name = "counter/\n",
         ["code of another deployment"] = records => LastProgram(records).Name = "other/a",
-        ["'counter/00001' exists already earlier"] = records => LastProgram(records).Name = "counter/00001",
-        ["has the id of 'counter/00001'"] = records => LastProgram(records).Sender = 1,
+        ["'counter/00001' has the name or the id"] = records => LastProgram(records).Name = "counter/00001",
+        ["'counter/00200' has the name or the id"] = records => LastProgram(records).Sender = 1,
         ["invalid status"] = records => LastProgram(records).Status = (int)ProgramStatus.Running,
         ["count out of range"] = records => LastProgram(records).Fuel = long.MaxValue,
         ["time is out of range"] = records => LastProgram(records).WakeAt = long.MaxValue,
@@ -250,18 +251,61 @@ public sealed class ImportTests : IAsyncLifetime
         Assert.Contains("max-stored-bytes", error.Message);
     }
 
-    [Fact]
-    public async Task An_existing_deployment_is_left_alone()
+    [Theory, InlineData("deployments"), InlineData("programs"), InlineData("events")]
+    public async Task An_existing_tenant_is_left_alone(string kind)
     {
-        ProgramHandle counter = await _node.DeployAsync("counter", Sources.Counter);
-        await counter.Call("add", 5);
+        if (kind == "events")
+            await _node.Client.PublishAsync(new IridiumEvent("unheard"));
+        else if (kind == "deployments")
+            await _node.DeployAsync("other", Sources.Counter);
+        else
+        {
+            const string Script = "import counter\nfrom iridium import start\nstart(counter, 'child')";
+            ProgramHandle script = await _node.SpawnAsync(Script, new SpawnOptions(), ("counter", Sources.Counter));
+            await script.WaitForExitAsync();
+        }
         byte[] archive = await Sample.Value;
 
         var error = await Assert.ThrowsAsync<ProgramRejectedException>(() => _node.Client.ImportAsync(archive));
 
-        Assert.Contains("The deployment 'counter' exists already", error.Message);
-        Assert.Equal((1, 1), (_store.Count("iridium_program"), _store.Count("iridium_deployment")));
-        Assert.Equal(6, await counter.Call<int>("add", 1));
+        Assert.Contains($"exists already, and has {kind}", error.Message);
+        Assert.Equal((1, 0), (_store.Count($"iridium_{kind[..^1]}"), _store.Count("iridium_pause")));
+        Assert.Equal(1, await (await _node.DeployAsync("counter", Sources.Counter)).Call<int>("add", 1));
+    }
+
+    [Fact]
+    public async Task A_tenant_whose_deployments_were_deleted_counts_as_absent_and_keeps_its_limits()
+    {
+        await _node.Tenants.SetLimitsAsync("default", new TenantLimits { MaxPrograms = 5 });
+        await (await _node.DeployAsync("counter", Sources.Counter)).Call("add", 100);
+        await _node.Client.DeleteDeploymentAsync("counter");
+
+        await _node.Client.ImportAsync(await Sample.Value);
+        await _node.Client.ResumeImportedAsync();
+
+        Assert.Equal(4, await _node.Client.GetProgram("counter", "a").Call<int>("add", 1));
+        Assert.Equal(5, (await _node.Tenants.GetAsync("default"))!.Limits.MaxPrograms);
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task Of_two_imports_of_one_name_the_second_succeeds_only_if_the_first_fails(bool isFirstComplete)
+    {
+        byte[] archive = await ArchiveFiles.ForgeAsync(await ManyAsync(Many));
+        var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
+        await pipe.Writer.WriteAsync(archive.AsMemory(..^1));
+        Task first = _node.Client.ImportAsync(pipe.Reader.AsStream());
+        await TestNode.Until(() => _store.Count("iridium_program") > 0);
+
+        Task second = _node.Client.ImportAsync(await Sample.Value);
+        if (isFirstComplete)
+            await pipe.Writer.WriteAsync(archive.AsMemory(^1..));
+        await pipe.Writer.CompleteAsync();
+
+        await (isFirstComplete ? first : second);
+        var error = await Assert.ThrowsAnyAsync<IridiumException>(() => isFirstComplete ? second : first);
+        Assert.Contains(isFirstComplete ? "exists already" : "truncated", error.Message);
+        Assert.Equal(isFirstComplete ? Many : 1, _store.Count("iridium_program"));
+        await _node.AssertIntactAsync();
     }
 
     [Fact]
@@ -299,7 +343,7 @@ public sealed class ImportTests : IAsyncLifetime
         await Assert.ThrowsAsync<ProgramNotFoundException>(() =>
             _node.Client.GetProgram("counter", "00001").DescribeAsync()
         );
-        Assert.Equal(0, await _node.Client.ResumeImportedAsync());
+        await Assert.ThrowsAsync<ProgramNotFoundException>(() => _node.Client.ResumeImportedAsync());
         await _node.AssertIntactAsync();
 
         await _node.CrashAsync();
@@ -387,14 +431,12 @@ public sealed class ImportTests : IAsyncLifetime
     [Theory]
     [InlineData(ProgramKind.OneShot, "counter", "is not a service")]
     [InlineData(ProgramKind.Service, "counter/eve", "with the code of a started module")]
-    [InlineData(ProgramKind.Service, "eve", "'counter' exists already")]
-    public async Task A_started_module_is_no_way_into_an_existing_deployment(
+    public async Task A_started_module_cannot_pose_as_a_script_or_an_instance(
         ProgramKind kind,
         string name,
         string reason
     )
     {
-        await _node.DeployAsync("counter", Sources.Counter);
         List<ArchiveRecord> sample = await ArchiveFiles.RecordsOfAsync(await Sample.Value);
         ArchivedProgram program = LastProgram(sample);
         Template template = Template.Parser.ParseFrom(sample.FindLast(record => record.HasTemplate)!.Template);
@@ -420,28 +462,6 @@ public sealed class ImportTests : IAsyncLifetime
             reason,
             (await Assert.ThrowsAnyAsync<IridiumException>(() => _node.Client.ImportAsync(archive))).Message
         );
-        Assert.Equal(1, await _node.Client.GetProgram("counter", "new").Call<int>("add", 1));
-    }
-
-    [Fact]
-    public async Task A_failed_import_of_a_script_leaves_the_deployment_that_it_had_joined()
-    {
-        ProgramHandle script = await _node.SpawnAsync("print(1)", new SpawnOptions { Name = "script" });
-        await script.WaitForExitAsync();
-        List<ArchiveRecord> records = await ArchiveFiles.RecordsOfAsync(
-            await _node.Client.ExportAsync(new ExportOptions { Program = "script" })
-        );
-        _store.Execute("UPDATE iridium_program SET name = 'other', instance = 1");
-        // The large result fills a batch, so the script is staged before the archive turns out to be truncated.
-        records[^1] = new()
-        {
-            Result = new() { Key = ByteString.CopyFrom(255), Data = ByteString.CopyFrom(new byte[3 << 20]) },
-        };
-        byte[] truncated = await ArchiveFiles.ForgeAsync(records);
-
-        await Assert.ThrowsAsync<InvalidArchiveException>(() => _node.Client.ImportAsync(truncated));
-
-        Assert.NotNull(await _node.Client.GetDeploymentAsync("script"));
     }
 
     [Fact]

@@ -65,7 +65,7 @@ public sealed class MoveTests : IDisposable
         Assert.Equal(2, (await moved.GetDeploymentAsync("shop"))!.Version);
 
         _time.Advance(TimeSpan.FromHours(2));
-        Assert.Equal(3, await moved.ResumeImportedAsync(new ResumeOptions { Import = import.Id }));
+        Assert.Equal(3, await moved.ResumeImportedAsync());
 
         // Reading the output activates nothing, so only the scheduler can have fired the timer.
         ProgramHandle ada = moved.GetProgram("shop", "ada");
@@ -138,9 +138,6 @@ public sealed class MoveTests : IDisposable
         await TestNode.Until(async () => (await source.Client.GetProgram("sink", "a").Call<int[]>("show")).Length > 5);
 
         await target.Client.ImportAsync(await source.Client.ExportAsync(new ExportOptions { Move = true }));
-        // The senders run first, and must wait for their suspended recipients rather than fail.
-        await target.Client.ResumeImportedAsync(new ResumeOptions { Deployment = "ring" });
-        await TestNode.Until(() => target.Services.Memory.Programs > 0);
         await target.Client.ResumeImportedAsync();
 
         foreach (string key in keys)
@@ -153,41 +150,27 @@ public sealed class MoveTests : IDisposable
     }
 
     [Fact]
-    public async Task One_program_is_recovered_from_a_backup_into_its_deployment_which_has_moved_on()
+    public async Task A_backup_is_read_under_another_name_without_running()
     {
         await using TestNode node = await StartAsync(_store.Location);
         await node.DeployAsync("shop", Shop);
         ProgramHandle ada = node.Client.GetProgram("shop", "ada");
         await ada.Call("note", "kept");
-        await ada.Call("tell", "bob", "one");
         var backup = new MemoryStream();
-        await IridiumStore.ExportAsync(_store.Location, "default", backup, new ExportOptions { Program = "shop/ada" });
-        await ada.Call("note", "lost");
-        await ada.Call("tell", "bob", "before the loss");
-        _time.Advance(TimeSpan.FromMinutes(1));
-        await node.DeployAsync("shop", $"{Shop}\ndef size(): return len(notes)");
+        await IridiumStore.ExportAsync(_store.Location, "default", backup);
+        await ada.Call("note", "later");
+        IridiumClient copy = node.Client.ForTenant("backup");
 
-        var taken = await Assert.ThrowsAsync<ProgramRejectedException>(() => node.Client.ImportAsync(backup.ToArray()));
-        Assert.Contains("'shop/ada' exists already", taken.Message);
-        await ada.DeleteAsync();
-        await node.Client.ImportAsync(backup.ToArray());
+        await copy.ImportAsync(backup.ToArray());
 
-        Assert.Equal(3, await node.Client.GetProgram("shop", "bob").Call<int>("note", "two"));
-        Assert.Equal(ProgramStatus.Suspended, (await ada.DescribeAsync()).Status);
-        await ada.ResumeAsync();
-        await ada.Call("tell", "bob", "three");
-        Assert.Equal(
-            ["one", "before the loss", "two", "three"],
-            await node.Client.GetProgram("shop", "bob").Call<string[]>("show")
-        );
-        Assert.Equal(["kept"], await ada.Call<string[]>("show"));
-        Assert.Equal(1, await ada.Call<int>("size"));
+        ProgramHandle earlier = copy.GetProgram("shop", "ada");
+        IProgramHistory history = await earlier.OpenHistoryAsync();
+        history.GoTo(history.End);
+        Assert.Equal("['kept']", history.GetVariables().Variables.Single(one => one.Name == "notes").Value);
+        await Assert.ThrowsAsync<ProgramRejectedException>(() => earlier.ResumeAsync());
+        Assert.Equal(ProgramStatus.Suspended, (await earlier.DescribeAsync()).Status);
+        Assert.Equal(["kept", "later"], await ada.Call<string[]>("show"));
         await node.AssertIntactAsync();
-
-        await node.Client.DeleteDeploymentAsync("shop");
-        await node.DeployAsync("shop", Sources.Counter);
-        var other = await Assert.ThrowsAsync<ProgramRejectedException>(() => node.Client.ImportAsync(backup.ToArray()));
-        Assert.Contains("or none, in version 1", other.Message);
     }
 
     [Fact]
@@ -262,6 +245,22 @@ public sealed class MoveTests : IDisposable
             );
         Assert.Equal(20, await copy.GetProgram("hoard").Call<int>("size"));
         await node.AssertIntactAsync();
+    }
+
+    [Fact]
+    public async Task The_archive_of_one_program_opens_without_its_name()
+    {
+        await using TestNode node = await StartAsync(":memory:");
+        await node.DeployAsync("shop", Shop);
+        await node.Client.GetProgram("shop", "bob").Call("note", "other");
+        await node.Client.GetProgram("shop", "ada").Call("note", "own");
+        byte[] archive = await node.Client.ExportAsync(new ExportOptions { Program = "shop/ada" });
+
+        IProgramHistory history = await IridiumArchive.OpenHistoryAsync(new MemoryStream(archive));
+
+        history.GoTo(history.End);
+        Assert.Equal("own\n", history.Output);
+        Assert.Equal(1, (await IridiumArchive.CheckAsync(new MemoryStream(archive))).Programs);
     }
 
     [Fact]

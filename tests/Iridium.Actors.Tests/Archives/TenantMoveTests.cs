@@ -67,13 +67,14 @@ public sealed class TenantMoveTests : IAsyncLifetime
         IridiumClient moved = node.Client.ForTenant(Tenant);
         using var stop = new CancellationTokenSource();
         string[] subjects = ["a", "b", "c"];
+        var imported = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         int acknowledged = 0;
         Task<List<string>>[] senders = [.. subjects.Select(SendAsync)];
 
         await TestNode.Until(() => _notes.Count > 20);
         byte[] archive = await Old.ExportAsync(Move);
-        await MoreEventsAsync();
         await node.Tenants.ImportAsync(Tenant, new MemoryStream(archive));
+        imported.SetResult();
         await MoreEventsAsync();
         await moved.ResumeImportedAsync();
         await MoreEventsAsync();
@@ -107,6 +108,7 @@ public sealed class TenantMoveTests : IAsyncLifetime
                 }
                 catch (ProgramSuspendedException) when (client != moved)
                 {
+                    await imported.Task;
                     client = moved;
                 }
             }
@@ -115,7 +117,7 @@ public sealed class TenantMoveTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_log_moves_with_its_runs_and_the_events_of_the_destination_follow_it()
+    public async Task The_log_moves_with_its_runs_and_later_events_follow_it()
     {
         await PublishAsync(Old, "a", "pruned");
         await UntilRunsAsync(_sourceStore, "succeeded", 1);
@@ -127,9 +129,9 @@ public sealed class TenantMoveTests : IAsyncLifetime
         await UntilRunsAsync(_sourceStore, "failed", 1);
         await UntilRunsAsync(_sourceStore, "waiting", 1);
         byte[] archive = await Old.ExportAsync(Move);
-        await PublishAsync(New, "a", "third", "pruned", "done", "second", "fourth");
 
         await New.ImportAsync(archive);
+        await PublishAsync(New, "a", "third", "pruned", "done", "second", "fourth");
 
         Assert.Equal((await RunsAsync(_source)).Order(), (await RunsAsync(_target)).Skip(2).Order());
         Assert.Equal(1, _store.Count("iridium_event WHERE type = 'unheard' AND length(data) > 100000"));
@@ -144,26 +146,34 @@ public sealed class TenantMoveTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task More_events_of_the_destination_than_one_transaction_routes_keep_their_order()
+    public async Task An_event_that_is_refused_during_a_move_is_handled_once_when_it_is_repeated_after_the_import()
     {
-        await Task.WhenAll(Enumerable.Range(0, 1100).Select(number => PublishAsync(New, "a", $"{number}")));
+        await PublishAsync(Old, "a", "0");
+        await UntilRunsAsync(_sourceStore, "succeeded", 1);
+        await Assert.ThrowsAsync<ArgumentException>(() => Old.ExportAsync(Move with { Program = "app/a" }));
+        byte[] archive = await Old.ExportAsync(Move);
+        await Assert.ThrowsAsync<ProgramSuspendedException>(() => PublishAsync(Old, "a", "1"));
 
-        await New.ImportAsync(await Old.ExportAsync(Move));
+        await New.ImportAsync(archive);
+        await PublishAsync(New, "a", "0", "1");
+        await New.ResumeImportedAsync();
+        await PublishAsync(New, "a", "1", "2");
 
-        Assert.Equal(1100, _store.Count("iridium_inbox"));
-        Assert.Equal(1, _store.Scalar("SELECT COUNT(DISTINCT position - event) FROM iridium_inbox"));
+        await UntilRunsAsync(_store, "succeeded", 3);
+        Assert.Equal(["0", "1", "2"], _notes);
+        await Assert.ThrowsAsync<ProgramSuspendedException>(() => PublishAsync(Old, "a", "3"));
     }
 
-    [Fact]
-    public async Task A_failed_import_leaves_the_events_and_the_settings_of_the_destination_as_they_were()
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task An_incomplete_import_shows_nothing_accepts_nothing_and_can_be_repeated(bool hasLimits)
     {
         await ConfigureAsync();
-        await PublishAsync(Old, "a", "bad", "pruned", "both", "staged");
-        List<ArchiveRecord> records = await ArchiveFiles.RecordsOfAsync(await Old.ExportAsync(Move));
-        await PublishAsync(New, "a", "pruned");
-        await PruneAsync(_target, _store);
-        await PublishAsync(New, "a", "both", "own");
-        long before = _store.Measure("iridium_event");
+        await PublishAsync(Old, "a", "bad", "waiting");
+        await UntilRunsAsync(_sourceStore, "failed", 1);
+        byte[] archive = await Old.ExportAsync(Move);
+        if (hasLimits)
+            await _target.Tenants.SetLimitsAsync(Tenant, new TenantLimits());
+        List<ArchiveRecord> records = await ArchiveFiles.RecordsOfAsync(archive);
         // This fills a batch, so everything is staged before the archive turns out to be truncated.
         records[^1] = new() { Image = ByteString.CopyFrom(new byte[3 << 20]) };
         var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
@@ -171,47 +181,44 @@ public sealed class TenantMoveTests : IAsyncLifetime
 
         Task import = _target.Tenants.ImportAsync(Tenant, pipe.Reader.AsStream());
         await TestNode.Until(() => _store.Count("iridium_inbox") > 0 || import.IsCompleted);
-        await Assert.ThrowsAsync<StoreUnavailableException>(() => PublishAsync(New, "a", "staged"));
+
+        Assert.Equal(hasLimits, await _target.Tenants.GetAsync(Tenant) is not null);
+        Assert.Empty(await New.ListDeploymentsAsync().ToListAsync());
+        Assert.Empty(await New.ListProgramsAsync().ToListAsync());
+        Assert.Equal(0, (await New.SummarizeProgramsAsync()).Statuses.Sum(status => status.Count));
+        Assert.Empty(await New.ListEventsAsync(new()).ToListAsync());
+        Assert.Empty(await New.ListRunsAsync().ToListAsync());
+        await Assert.ThrowsAsync<ProgramNotFoundException>(() => New.GetProgram("app", "a").Call("open_up"));
+        await Assert.ThrowsAsync<ProgramSuspendedException>(() => PublishAsync(New, "a", "early"));
+        await Assert.ThrowsAsync<ProgramSuspendedException>(() => New.EraseSubjectAsync("a"));
+        await Assert.ThrowsAsync<ProgramSuspendedException>(() => _target.DeployAsync("other", App, Tenant));
         await pipe.Writer.CompleteAsync();
         await Assert.ThrowsAsync<InvalidArchiveException>(() => import);
+        string[] tables = ["deployment", "origin", "program", "event", "run", "inbox", "pause", "deletion"];
+        Assert.All(tables, table => Assert.Equal(0, _store.Count($"iridium_{table}")));
+        if (hasLimits)
+            await AssertNoSettingsAsync();
 
-        Assert.Equal(before, _store.Measure("iridium_event"));
-        Assert.Equal(0, _store.Count("iridium_run") + _store.Count("iridium_inbox"));
-        await AssertNoSettingsAsync();
+        await _target.Tenants.ImportAsync(Tenant, new MemoryStream(archive));
+        await New.ResumeImportedAsync();
+        await New.GetProgram("app", "a").DismissFailuresAsync();
+        await UntilRunsAsync(_store, "succeeded", 1);
+        Assert.Equal(["waiting"], _notes);
     }
 
     [Fact]
-    public async Task An_id_that_names_two_events_stops_the_import()
+    public async Task A_waiting_event_must_be_the_one_in_the_log()
     {
         await PublishAsync(Old, "a", "bad", "twice");
-        await PublishAsync(New, "b", "twice");
-        byte[] archive = await Old.ExportAsync(Move);
+        await UntilRunsAsync(_sourceStore, "failed", 1);
+        List<ArchiveRecord> records = await ArchiveFiles.RecordsOfAsync(await Old.ExportAsync(Move));
+        ArchivedDelivery delivery = records.Single(one => one.Delivery is not null).Delivery;
+        delivery.Event = new StoredEvent(StoredEvent.Parser.ParseFrom(delivery.Event)) { Subject = "b" }.ToByteString();
+        byte[] archive = await ArchiveFiles.ForgeAsync(records);
 
-        var error = await Assert.ThrowsAsync<ProgramRejectedException>(() => New.ImportAsync(archive));
+        var error = await Assert.ThrowsAsync<InvalidArchiveException>(() => New.ImportAsync(archive));
 
-        Assert.Contains("The event 'twice' waits", error.Message);
-    }
-
-    [Fact]
-    public async Task A_program_cannot_move_but_is_recovered_with_the_events_that_its_deletion_has_cancelled()
-    {
-        await PublishAsync(Old, "a", "slow", "first", "second");
-        await UntilRunsAsync(_sourceStore, "waiting", 1);
-        await Assert.ThrowsAsync<ArgumentException>(() => Old.ExportAsync(Move with { Program = "app/a" }));
-        await Assert.ThrowsAsync<ArgumentException>(() => Old.ExportAsync(Move with { Deployment = "app" }));
-        byte[] archive = await Old.ExportAsync(new ExportOptions { Program = "app/a" });
-        await Old.GetProgram("app", "a").DeleteAsync();
-
-        await Old.ImportAsync(archive);
-
-        Assert.Equal(
-            ["first", "second"],
-            await Old.ListEventsAsync(new() { Waiting = true }).Select(one => one.Id).ToListAsync()
-        );
-        await Old.ResumeImportedAsync();
-        await Old.GetProgram("app", "a").Call("open_up");
-        await UntilRunsAsync(_sourceStore, "succeeded", 3);
-        Assert.Equal(["slow", "first", "second"], _notes);
+        Assert.Contains("The waiting event 'twice' differs", error.Message);
     }
 
     [Fact]

@@ -193,10 +193,10 @@ public sealed class PackedInstanceTests : EventTest
     }
 
     [Fact]
-    public async Task Its_instance_can_be_debugged_from_the_archive_of_its_deployment()
+    public async Task Its_instance_can_be_debugged_from_its_archive()
     {
         ProgramHandle program = await RunAsync();
-        byte[] archive = await Client.ExportAsync(new ExportOptions { Deployment = "app" });
+        byte[] archive = await Client.ExportAsync(new ExportOptions { Program = program.Id.Name });
 
         IProgramHistory history = await IridiumArchive.OpenHistoryAsync(new MemoryStream(archive), program.Id.Name);
 

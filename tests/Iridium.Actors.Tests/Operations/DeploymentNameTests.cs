@@ -1,4 +1,5 @@
 using Iridium.Actors.Store;
+using Iridium.Actors.Tests.Archives;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.Tests.Operations;
@@ -90,20 +91,21 @@ public sealed class DeploymentNameTests : IAsyncLifetime
         Assert.Contains("another one started", rejected.Message, StringComparison.Ordinal);
     }
 
-    [Theory, InlineData(false), InlineData(true)]
-    public async Task An_import_brings_neither_kind_to_a_name_of_the_other(bool importsDeployment)
+    [Fact]
+    public async Task An_archive_cannot_give_a_name_to_both_kinds()
     {
         await StartAsync();
-        IridiumClient other = Client.ForTenant("other");
         await _node.DeployAsync("billing", Billing, "other");
-        (IridiumClient from, IridiumClient to) = importsDeployment ? (other, Client) : (Client, other);
-        using var archive = new MemoryStream();
-        await from.ExportAsync(archive);
-        archive.Position = 0;
+        var records = await ArchiveFiles.RecordsOfAsync(await Client.ExportAsync());
+        var other = await ArchiveFiles.RecordsOfAsync(await Client.ForTenant("other").ExportAsync());
+        records.InsertRange(records.Count - 1, other[1..^1].Except(records));
+        byte[] archive = await ArchiveFiles.ForgeAsync(records);
 
-        var rejected = await Assert.ThrowsAsync<ProgramRejectedException>(() => to.ImportAsync(archive));
+        var rejected = await Assert.ThrowsAsync<InvalidArchiveException>(() =>
+            Client.ForTenant("copy").ImportAsync(archive)
+        );
 
-        Assert.Contains("'billing' would belong to both", rejected.Message, StringComparison.Ordinal);
+        Assert.Contains("'billing' belongs to both", rejected.Message, StringComparison.Ordinal);
     }
 
     private static async Task AssertStartFailsAsync(Task start)

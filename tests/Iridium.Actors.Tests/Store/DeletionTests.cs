@@ -140,7 +140,7 @@ public sealed class DeletionTests : StoreTest
         Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Creation(NewProgram("cart/a", of: cart))));
         Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Creation(NewProgram("later/a", of: later))));
 
-        await Store.Pauses.EndAsync(Tenant, import: null);
+        await Store.Pauses.EndTransferAsync(Tenant);
         await CreateAsync("later/a", of: later);
         await CreateAsync("last/a", of: await DeployAsync("last"));
     }

@@ -22,10 +22,7 @@ public sealed class PauseTests : StoreTest
         Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Creation(NewProgram("late"))));
         Assert.Equal(["elsewhere"], await DueAsync());
         Assert.Equal(["other"], await Store.Catalog.ListDueTenantsAsync(Now));
-        await Assert.ThrowsAsync<ProgramRejectedException>(() =>
-            Store.Pauses.ResumeDeploymentsAsync(Tenant, "a", null)
-        );
-        Assert.Equal(1, await Store.Pauses.EndAsync(Tenant, import: null));
+        Assert.Equal(1, await Store.Pauses.EndTransferAsync(Tenant));
         Assert.Equal(["elsewhere", "placed"], await DueAsync());
     }
 
@@ -40,7 +37,7 @@ public sealed class PauseTests : StoreTest
         await Store.Pauses.BeginMoveAsync(Tenant);
         Assert.Equal(2, await Store.Catalog.CountAsync(Tenant, Suspended));
 
-        await Store.Pauses.EndAsync(Tenant, import: null);
+        await Store.Pauses.EndTransferAsync(Tenant);
         Assert.Empty(await DueAsync());
         await Store.Tenants.UpdateAsync(Tenant, new() { IsSuspended = false });
 
@@ -55,21 +52,19 @@ public sealed class PauseTests : StoreTest
     }
 
     [Fact]
-    public async Task The_pause_of_an_import_is_swept_when_its_last_program_has_been_resumed()
+    public async Task The_pause_of_an_import_ends_only_after_that_is_complete()
     {
-        ProgramRecord program = await CreateAsync("p", Due);
         await using var import = new ImportSession(Store.Database, Tenant, new TenantLimits());
         await import.BeginAsync(CancellationToken.None);
-        Database.Execute($"UPDATE iridium_program SET sender = 1, imported_by = {import.Id}");
-        Assert.Null(await Store.Pauses.EndAsync(Tenant, import: null));
+        Assert.Null(await Store.Pauses.EndTransferAsync(Tenant));
+        Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Creation(NewProgram("early"))));
         await import.PublishAsync();
         await SweepAsync(Now);
-        Assert.Empty(await DueAsync());
+        Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Creation(NewProgram("early"))));
 
-        await Store.Pauses.ResumeAsync([program]);
-        await SweepAsync(Now);
+        Assert.Equal(0, await Store.Pauses.EndTransferAsync(Tenant));
 
-        Assert.Equal(0, Database.Count("iridium_pause"));
+        Assert.Equal(CommitOutcome.Committed, await Store.CommitAsync(Creation(NewProgram("late"))));
     }
 
     [Fact]

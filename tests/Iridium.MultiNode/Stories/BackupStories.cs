@@ -66,7 +66,7 @@ public sealed class BackupStories(ITestOutputHelper output) : StoreStories(outpu
     }
 
     [Fact]
-    public async Task One_program_is_recovered_from_a_backup_while_the_others_keep_their_state()
+    public async Task A_backup_is_imported_under_another_name_while_the_tenant_keeps_its_state()
     {
         Task<PostgresServer> starting = PostgresServer.StartAsync();
         NodeApi api = (await FormOnPostgres(1))[0].Api with { Tenant = "acme" };
@@ -76,20 +76,16 @@ public sealed class BackupStories(ITestOutputHelper output) : StoreStories(outpu
         await Server.DumpAsync(PathOf("iridium.dump"));
         await Append("later");
 
-        string archive = PathOf("ada.archive");
+        string archive = PathOf("backup.archive");
         await scratch.RestoreAsync(PathOf("iridium.dump"));
-        await Run(null, "export --tenant acme --program ledger/ada", archive, $"--store={scratch.Restricted}");
-        await Run(api, "tenants suspend acme");
-        await Run(api, "export --tenant acme --program ledger/ada", PathOf("current.archive"));
-        await Run(api, "delete ledger/ada --tenant acme");
-        // A caller must not create an empty instance while the name is free.
-        Assert.False((await api.Send(HttpMethod.Post, "call/ledger/ada/read")).IsSuccess);
-        await Run(api, "import", archive);
-        await Run(api, "tenants resume acme");
-        await Run(api, "resume ledger/ada --tenant acme");
+        await Run(null, "export --tenant acme", archive, $"--store={scratch.Restricted}");
+        await Run(api, "import --tenant acme-backup", archive);
+        ToolOutput saved = await Run(api, "history ledger/ada --tenant acme-backup --output json");
+        await Run(api, "tenants delete acme-backup");
 
+        Assert.Single(saved.Lines, line => line.Contains("\"name\":\"append\""));
         await Append("afterwards");
-        await AssertLedger(api, "ledger/ada", "saved", "afterwards");
+        await AssertLedger(api, "ledger/ada", "saved", "later", "afterwards");
         await AssertLedger(api, "ledger/bob", "saved", "later", "afterwards");
 
         Task Append(string entry) =>
@@ -137,8 +133,8 @@ public sealed class BackupStories(ITestOutputHelper output) : StoreStories(outpu
         string archive = PathOf("acme.archive");
         await Run(source, "export --tenant acme --move", archive);
         Assert.False((await source.Send(HttpMethod.Post, "call/ledger/ada/read?timeout=2s")).IsSuccess);
-        ToolOutput import = await Run(target, "import --output json", archive);
-        await Run(target, $"resume --tenant acme --import {import.Text("id")}");
+        await Run(target, "import", archive);
+        await Run(target, "resume --all --tenant acme");
         await AssertLedger(target, "ledger/ada", "saved", "restored", "pending");
         await target.Call<object>("teller", "pay", "moved", 0);
         await AssertLedger(target, "ledger/ada", "saved", "restored", "pending", "moved");
@@ -157,13 +153,13 @@ public sealed class BackupStories(ITestOutputHelper output) : StoreStories(outpu
             variables["IRIDIUM_TOKEN"] = token;
         await using var tool = NodeProcess.Start($"iridium {command}", [.. command.Split(' '), .. words], variables);
         Assert.True(await tool.Exits() == 0, tool.Transcript);
-        return new ToolOutput(tool.All(@"^(\{.*)").LastOrDefault());
+        return new ToolOutput([.. tool.All(@"^(\{.*)")]);
     }
 
-    /// <param name="Json">The last line of JSON.</param>
-    private sealed record ToolOutput(string? Json)
+    /// <param name="Lines">The lines of JSON.</param>
+    private sealed record ToolOutput(string[] Lines)
     {
         public string Text(params string[] path) =>
-            path.Aggregate(JsonElement.Parse(Json!), (json, name) => json.GetProperty(name)).ToString();
+            path.Aggregate(JsonElement.Parse(Lines[^1]), (json, name) => json.GetProperty(name)).ToString();
     }
 }

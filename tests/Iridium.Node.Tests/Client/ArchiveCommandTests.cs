@@ -18,10 +18,10 @@ public sealed class ArchiveCommandTests(Daemon node) : IClassFixture<Daemon>
         string archive = await CreateAsync("audited");
         node.Variables["IRIDIUM_DATA_ROOT_DIR"] = node.Folder.Path;
 
-        await RunAsync("export", archive, "--store", Store, "--tenant", "audited", "--deployment", "counter");
+        await RunAsync("export", archive, "--store", Store, "--tenant", "audited", "--program", "counter/a");
 
         Assert.Contains(
-            $"user {Environment.UserName} without a node, tenant audited: export counter with --store",
+            $"user {Environment.UserName} without a node, tenant audited: export counter/a with --store",
             File.ReadAllText(Path.Combine(node.Folder.Path, "audit.log"))
         );
     }
@@ -36,22 +36,19 @@ public sealed class ArchiveCommandTests(Daemon node) : IClassFixture<Daemon>
             await RunAsync("export", archive, "--tenant", "acme", "--move")
         );
         Assert.Contains(
-            "iridium resume counter/a",
+            "iridium resume --all",
             (await node.RunAsync("call", "counter/a", "add", "1", "--tenant", "acme")).Failed()
         );
-        Assert.Contains("exists already in the tenant acme", (await node.RunAsync("import", archive)).Failed());
-        string id = JsonElement
-            .Parse(await RunAsync("import", archive, "--tenant", "new", "--output", "json"))
-            .GetProperty("id")
-            .ToString();
+        Assert.Contains("The tenant acme exists already", (await node.RunAsync("import", archive)).Failed());
+        Assert.Contains("resume --all --tenant new", await RunAsync("import", archive, "--tenant", "new"));
         Assert.Matches("counter/a +suspended", await RunAsync("ps", "--tenant", "new", "--status", "suspended"));
         Assert.Contains("unclear", (await node.RunAsync("resume", "--tenant", "new")).Failed(ExitCode.Usage));
-        Assert.Contains("no suspended", (await node.RunAsync("resume", "--all", "--tenant", "nwe")).Failed());
+        Assert.Contains("no tenant", (await node.RunAsync("resume", "--all", "--tenant", "nwe")).Failed());
         Assert.Contains(
             "give --store",
             (await node.RunProcessAsync("store", "verify", "--server", "node")).Failed(ExitCode.Usage)
         );
-        Assert.Equal("Resumed 1 program.", await RunAsync("resume", "--import", id, "--tenant", "new"));
+        Assert.Equal("Resumed 1 program.", await RunAsync("resume", "--all", "--tenant", "new"));
         Assert.Equal("6", await RunAsync("call", "counter/a", "add", "1", "--tenant", "new"));
 
         using Process debugger = node.Start(["debug", archive, "counter/a"]);
@@ -66,7 +63,7 @@ public sealed class ArchiveCommandTests(Daemon node) : IClassFixture<Daemon>
     {
         string archive = await CreateAsync("backup");
         node.Variables["IRIDIUM_DATA_ROOT_DIR"] = node.Folder.Path;
-        await RunAsync("export", archive, "--store", Store, "--tenant", "backup", "--program", "counter/a");
+        await RunAsync("export", archive, "--store", Store, "--tenant", "backup");
         byte[] bytes = File.ReadAllBytes(archive);
 
         Assert.Contains(

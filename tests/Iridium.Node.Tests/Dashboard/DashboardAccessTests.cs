@@ -554,27 +554,6 @@ public sealed class DashboardAccessTests(DashboardHost host)
     }
 
     [Fact]
-    public async Task A_suspended_program_can_be_resumed()
-    {
-        await host.Acme.DeployAsync("moved", new ProgramSource("def ping(): return 1", "moved.py"));
-        await host.Acme.GetProgram("moved").StartAsync();
-        var archive = new MemoryStream();
-        await host.Acme.ExportAsync(archive, new ExportOptions { Program = "moved" });
-        await host.Acme.GetProgram("moved").DeleteAsync();
-        await host.Acme.ImportAsync(new MemoryStream(archive.ToArray()));
-        IssuedToken admin = await host
-            .Services.GetRequiredService<IIridiumTokens>()
-            .CreateAsync("admin", IridiumRoles.Admin, "acme");
-        using HttpClient client = Client();
-        client.DefaultRequestHeaders.Authorization = new("Bearer", admin.Secret);
-
-        Assert.Contains(">Resume</button>", await client.GetStringAsync("tokens/program?name=moved"));
-        (await client.PostAsync("tokens/resume?name=moved", Form("", ""))).EnsureSuccessStatusCode();
-
-        Assert.Equal(1, await host.Acme.GetProgram("moved").CallAsync<int>("ping", []));
-    }
-
-    [Fact]
     public async Task The_anonymous_sign_in_reads_only_a_small_form()
     {
         using HttpClient client = Client();

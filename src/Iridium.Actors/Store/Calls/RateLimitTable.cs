@@ -71,7 +71,7 @@ internal sealed class RateLimitTable(SqlDatabase database)
                 id = await TenantTable.CreateAndLockAsync(transaction, tenant).ConfigureAwait(false);
             // This also makes changes take turns, so that no limit gets two rows.
             Revisions.Advance(transaction, tenant ?? "");
-            SqlText scope = SqlText.If(tenant is null, $"tenant IS NULL", $"tenant = {TenantTable.IdOf(tenant)}");
+            SqlText scope = SqlText.If(tenant is null, $"tenant IS NULL", $"tenant = {TenantTable.RowOf(tenant)}");
             SqlStatement deletion = transaction.Add($"DELETE FROM iridium_rate_limit WHERE name = {name} AND {scope}");
             if (deletesTenants)
                 transaction.Add($"DELETE FROM iridium_rate_limit WHERE name = {name}");

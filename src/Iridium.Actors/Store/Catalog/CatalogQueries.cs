@@ -140,7 +140,7 @@ internal sealed class CatalogQueries(SqlDatabase database)
 
         void AddPage(CatalogFilter filter, string index)
         {
-            SqlText rows = filter.Where(ImportTable.IsPublished("p")).Rows(index);
+            SqlText rows = filter.Rows(index);
             SqlText sql = $"""
                 SELECT {CatalogTable.Columns}
                 FROM (SELECT p.* {rows} {filter.OrderOf(index)} LIMIT {limit}) p
@@ -162,14 +162,12 @@ internal sealed class CatalogQueries(SqlDatabase database)
         bool hasPause = await PauseTable.HasAnyAsync(transaction, tenant);
         if (query.Status == ProgramStatus.Suspended && !hasPause)
             return 0;
-        SqlText wrong = $"NOT {ImportTable.IsPublished("p")}";
-        if (query.Status == ProgramStatus.Suspended)
-            wrong = $"{wrong} OR NOT {StoredStatus.CanRun("p")}";
-        else if (query.Status is not null)
-            wrong = $"{wrong} OR {StoredStatus.CanRun("p")}";
         var filter = new CatalogFilter(query);
-        if (hasPause)
-            filter.Where($"({PauseTable.OfProgram} IS NULL OR NOT ({wrong}))");
+        // A move or an import changes the status of those that could run.
+        if (query.Status == ProgramStatus.Suspended)
+            filter.Where(StoredStatus.CanRun("p"));
+        else if (query.Status is not null && hasPause)
+            filter.Where($"({PauseTable.OfProgram} IS NULL OR NOT {StoredStatus.CanRun("p")})");
         string index = filter.NarrowIndex ?? "origin";
         SqlText status = SqlText.If(IsByOrigin(index), $"p.status", Db.Unindexed("p.status"));
         RestrictToOrigins(filter, tenant, query, index);
@@ -183,7 +181,7 @@ internal sealed class CatalogQueries(SqlDatabase database)
     {
         SqlText origins = $"""
             SELECT o.id FROM iridium_origin o JOIN iridium_tenant t ON t.id = o.tenant
-            WHERE t.name = {tenant} AND o.deleted_by IS NULL
+            WHERE t.name = {tenant} AND NOT t.is_importing AND o.deleted_by IS NULL
             """;
         if (query.Deployment is not null)
             origins = $"{origins} AND o.deployment = {query.Deployment}";
@@ -224,9 +222,7 @@ internal sealed class CatalogQueries(SqlDatabase database)
                 UNION ALL SELECT (SELECT MIN(p.tenant) {waiting} AND p.tenant > waiting.id) FROM waiting
                     WHERE waiting.id IS NOT NULL)
             SELECT t.name FROM waiting JOIN iridium_tenant t ON t.id = waiting.id
-            WHERE t.deleted_by IS NULL AND NOT {PauseTable.IsSuspended($"t.id")} AND {PauseTable.MoveOf(
-                $"t.id"
-            )} IS NULL
+            WHERE t.deleted_by IS NULL AND NOT {PauseTable.HasAny($"t.id")}
                 AND (SELECT 1 {waiting} AND p.tenant = t.id AND p.is_parked = FALSE AND p.wake_at <= {until}
                     AND {PauseTable.ProgramMayRun} ORDER BY p.wake_at LIMIT 1) IS NOT NULL
             """

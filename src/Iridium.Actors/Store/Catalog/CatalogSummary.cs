@@ -8,7 +8,7 @@ internal static class CatalogSummary
     private const ProgramStatus Active = ProgramStatus.Running;
 
     /// <param name="query">Its status must not be set.</param>
-    /// <returns>Counts that are to be added up. A status or a line can occur several times, and be negative.</returns>
+    /// <returns>Counts that are to be added up. A status can occur several times, and be negative.</returns>
     public static async ValueTask<(List<StatusCount> Statuses, List<LineCount> Lines)> ReadAsync(
         SqlTransaction transaction,
         string tenant,
@@ -30,18 +30,18 @@ internal static class CatalogSummary
                     .Select(stored => (stored, Count(stored))),
             ]
             : [];
-        List<Group> unpublished = Suspended($"NOT {ImportTable.IsPublished("p")}");
-        List<Group> suspended = Suspended($"{ImportTable.IsPublished("p")} AND {StoredStatus.CanRun("p")}");
+        SqlText isSuspended = $"{PauseTable.OfProgram} IS NOT NULL AND {StoredStatus.CanRun("p")}";
+        List<Group> suspended = hasPause
+            ? GroupRows(new CatalogFilter(query).Where(isSuspended), narrow ?? "origin").Rows
+            : [];
         await transaction.FlushAsync();
         IEnumerable<Group> all = narrow is null
             ? ranges.Select(range => new Group(null, range.Status, range.Rows.Rows[0]))
             : placed.Rows;
-        IEnumerable<Group> hidden = unpublished.Select(Negate);
-        IEnumerable<StatusCount> statuses = all.Concat(hidden)
-            .Concat(suspended.Select(Negate))
+        IEnumerable<StatusCount> statuses = all.Concat(suspended.Select(Negate))
             .Select(group => new StatusCount(StoredStatus.Described(group.Status), group.Count))
             .Concat(suspended.Select(group => new StatusCount(ProgramStatus.Suspended, group.Count)));
-        IEnumerable<Group> atLines = placed.Rows.Concat(hidden).Where(group => group.Place is { Line: > 0 });
+        IEnumerable<Group> atLines = placed.Rows.Where(group => group.Place is { Line: > 0 });
         return ([.. statuses], [.. atLines.Select(group => new LineCount(group.Place!, group.Count))]);
 
         SqlQuery<long> Count(ProgramStatus stored)
@@ -49,14 +49,6 @@ internal static class CatalogSummary
             CatalogFilter filter = Restrict(new CatalogFilter(query), "origin").Where($"p.status = {stored}");
             return transaction.Add<long>($"SELECT COUNT(*) {filter.Rows("origin")}");
         }
-
-        List<Group> Suspended(SqlText condition) =>
-            hasPause
-                ? GroupRows(
-                    new CatalogFilter(query).Where($"{PauseTable.OfProgram} IS NOT NULL AND {condition}"),
-                    narrow ?? "origin"
-                ).Rows
-                : [];
 
         SqlQuery<Group> GroupRows(CatalogFilter filter, string index)
         {

@@ -16,8 +16,7 @@ internal static class CatalogTable
             p.waits_at,
         p.labels, p.preferred_node, p.dismissed_failures, p.sender, p.previous_deletion, p.started_by, p.parent,
         p.parent_sender, p.old_calls, p.is_dormant, {PauseTable.OfProgram} AS pause,
-        {DeploymentStates.Of($"p.tenant", $"o.deployment")} AS deployment_state,
-        {ImportTable.IsPublished("p")} AS is_published
+        {DeploymentStates.Of($"p.tenant", $"o.deployment")} AS deployment_state
         """;
 
     /// <summary>
@@ -27,7 +26,7 @@ internal static class CatalogTable
     public static readonly SqlText IsVisible =
         $"((SELECT own.deleted_by FROM iridium_origin own WHERE own.id = origin) IS NULL)";
 
-    /// <summary>Returns a query for the row that has a name, even if its import has not been published.</summary>
+    /// <summary>Returns a query for the row that has a name.</summary>
     public static SqlText ByName(ProgramId id) =>
         $"""
             SELECT {Columns} FROM iridium_program p {Db.ByName}
@@ -234,7 +233,6 @@ internal static class CatalogTable
                 : null,
             Suspension = row.LongOrNull("pause"),
             DeploymentState = DeploymentStates.Read(row),
-            IsStaged = !row.Bool("is_published"),
         };
 
     /// <summary>Returns what both a creation and an import write to a new row.</summary>

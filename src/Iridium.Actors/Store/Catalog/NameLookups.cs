@@ -17,8 +17,7 @@ internal sealed class NameLookups(SqlDatabase database)
     );
 
     /// <summary>
-    /// Reads from one snapshot which program has a name, even if its import has not been published, and which deletions
-    /// a new one would come after.
+    /// Reads from one snapshot which program has a name, and which deletions a new one would come after.
     /// </summary>
     public Task<NameLookup> FindAsync(ProgramId id) => _reads.RunAsync(id.Tenant, id);
 

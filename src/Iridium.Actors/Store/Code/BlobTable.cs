@@ -257,7 +257,7 @@ internal sealed class BlobTable(SqlDatabase database)
         database.ExecuteAsync(
             "blob",
             $"""
-            {Release} WHERE tenant = {TenantTable.IdOf(owner.Tenant)} AND kind = {owner.Kind} AND holder = {owner.Name}
+            {Release} WHERE tenant = {TenantTable.RowOf(owner.Tenant)} AND kind = {owner.Kind} AND holder = {owner.Name}
             """
         );
 

@@ -23,7 +23,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
             SELECT CAST({tenant} AS TEXT) AS tenant, name, version, template, image, deployed_at, schedules,
                 recipe_problem, {PauseTable.OfVersion} AS pause,
                 {DeploymentStates.Of($"d.tenant", $"d.name")} AS deployment_state
-            FROM iridium_deployment d WHERE tenant = {TenantTable.IdOf(tenant)} AND {ImportTable.IsPublished("d")}
+            FROM iridium_deployment d WHERE tenant = {TenantTable.IdOf(tenant)}
             """;
 
     public static SqlText SelectVersions(string tenant, string name) =>
@@ -51,15 +51,12 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
                     : await TenantTable.LockAsync(transaction, deployment.Tenant);
             if (locked is not { } tenant)
                 return false;
+            await ImportTable.RequireNoneAsync(transaction, deployment.Tenant);
             if (version == 1 && await DeploymentNames.IsTakenAsync(transaction, tenant, name))
                 return false;
             SqlText versions = $"FROM iridium_deployment WHERE tenant = {tenant} AND name = {name}";
-            // A deploy must not let an imported deployment run before it is resumed.
-            SqlText import = $"""
-                (SELECT id FROM iridium_pause WHERE id = (SELECT imported_by {versions} AND version = {version - 1}))
-                """;
             SqlText followsLatest = $"{version - 1} = COALESCE((SELECT MAX(version) {versions}), 0)";
-            SqlText insert = $"{Insert(tenant, deployment, import)} WHERE {followsLatest}";
+            SqlText insert = $"{Insert(tenant, deployment)} WHERE {followsLatest}";
             if (await transaction.ExecuteAsync(insert) == 0)
                 return false;
             RecipeTable.ForgetEarlierOffers(transaction, tenant, name);
@@ -71,7 +68,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
         });
 
     /// <summary>Returns the statement that adds a version. A condition can follow it.</summary>
-    public static SqlText Insert(long tenant, DeploymentRecord version, SqlText import)
+    public static SqlText Insert(long tenant, DeploymentRecord version)
     {
         (string, SqlValue)[] columns =
         [
@@ -86,7 +83,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
             ("occurs_at", ScheduleState.Parse(version.Schedules).Min(schedule => schedule.Next)),
             ("recipe_offer", version.RecipeVersion > 0 ? (long?)version.RecipeVersion : null),
         ];
-        return $"INSERT INTO iridium_deployment ({columns:names}, imported_by) SELECT {columns:values}, {import}";
+        return $"INSERT INTO iridium_deployment ({columns:names}) SELECT {columns:values}";
     }
 
     /// <param name="version">Null for the latest.</param>
@@ -157,7 +154,8 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
                 WHERE NOT EXISTS (SELECT 1 FROM iridium_deployment later
                     WHERE later.tenant = d.tenant AND later.name = d.name AND later.version > d.version)
             ) u JOIN iridium_tenant t ON t.id = u.tenant
-            WHERE t.deleted_by IS NULL GROUP BY t.name, u.deployment, u.version, u.template, u.old_calls
+            WHERE t.deleted_by IS NULL AND NOT t.is_importing
+            GROUP BY t.name, u.deployment, u.version, u.template, u.old_calls
             """
         );
 

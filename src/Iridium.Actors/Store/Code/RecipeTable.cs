@@ -208,7 +208,7 @@ internal sealed class RecipeTable(SqlDatabase database)
         $"""
             FROM iridium_deployment d {Db.Index("iridium_deployment_recipe")} CROSS JOIN iridium_tenant t
             WHERE d.name = {recipe} AND d.recipe_offer IS NOT NULL AND t.id = d.tenant AND t.deleted_by IS NULL
-                AND {ImportTable.IsPublished("d")}
+                AND NOT t.is_importing
             """;
 
     private static SqlText Due(RecipeVersion recipe, DateTimeOffset now) =>

@@ -77,12 +77,10 @@ internal sealed class VersionPruning(SqlDatabase database, DateTimeOffset now, T
 
         // The lock waits for the creations and restores in flight, so the next statement sees their programs.
         transaction.Add<long>($"SELECT 1 FROM iridium_deployment WHERE {isVersion} {Db.Exclusive}");
-        // The packed instances of an import have no origin.
         var found = await transaction.QueryAsync<Usage>(
             $"""
             SELECT unused_since, awaited_at,
-                CASE WHEN EXISTS (SELECT 1 {Origins}) OR imported_by IS NOT NULL AND handlers IS NOT NULL
-                    THEN 1 ELSE 0 END AS was_used,
+                CASE WHEN EXISTS (SELECT 1 {Origins}) THEN 1 ELSE 0 END AS was_used,
                 CASE WHEN {PauseTable.OfVersion} IS NOT NULL OR EXISTS (SELECT 1 {Origins}
                         AND EXISTS (SELECT 1 FROM iridium_program p WHERE p.origin = o.id))
                     THEN 1 ELSE 0 END AS is_in_use

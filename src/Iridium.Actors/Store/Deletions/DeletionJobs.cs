@@ -216,7 +216,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
         if (job.Description.Action == JobAction.DeleteTenant)
         {
             transaction.Add($"DELETE FROM iridium_tenant WHERE id = {job.TenantId}");
-            // An unpublished import needs its row to release its blobs.
+            // An incomplete import needs its row to release its blobs.
             transaction.Add($"DELETE FROM iridium_pause WHERE tenant = {job.TenantId} AND NOT {ImportTable.IsOpen}");
             transaction.Add($"DELETE FROM iridium_usage WHERE tenant = {job.TenantId}");
             transaction.Add($"DELETE FROM iridium_usage_sample WHERE tenant = {job.TenantId}");

@@ -293,9 +293,7 @@ internal static class DeletionLog
         );
     }
 
-    /// <summary>
-    /// An import that was not published and a service that never started have run none.
-    /// </summary>
+    /// <summary>A service that never started has run none.</summary>
     private static bool MayHaveRunRequests(ProgramRecord program) =>
-        program is not ({ IsStaged: true } or { Origin.Kind: ProgramKind.Service, State.Status: ProgramStatus.Failed });
+        program is not { Origin.Kind: ProgramKind.Service, State.Status: ProgramStatus.Failed };
 }

@@ -12,15 +12,9 @@ namespace Iridium.Actors.Store;
 /// </remarks>
 internal sealed class Deletions(SqlDatabase database)
 {
-    /// <summary>
-    /// A condition on a tombstone and a program <c>c</c>. An import can bring a deleted parent back with its children,
-    /// and those are not the tombstone's.
-    /// </summary>
-    private static readonly SqlText IsOrphan = $"""
-        c.tenant = iridium_tombstone.tenant AND c.parent_sender = iridium_tombstone.sender
-        AND {ImportTable.IsPublished("c")}
-        AND NOT EXISTS (SELECT 1 FROM iridium_program p WHERE p.tenant = c.tenant AND p.sender = c.parent_sender)
-        """;
+    /// <summary>A condition on a tombstone and a program <c>c</c>.</summary>
+    private static readonly SqlText IsOrphan =
+        $"c.tenant = iridium_tombstone.tenant AND c.parent_sender = iridium_tombstone.sender";
 
     /// <summary>A condition on a tombstone.</summary>
     private static readonly SqlText HasOrphans =
@@ -204,7 +198,7 @@ internal sealed class Deletions(SqlDatabase database)
         }
         Remove(transaction, programs, isReplacement);
 
-        static bool IsUnnamedChild(LockedProgram one) => one.Record is { Parent.Sender: not null, IsStaged: false };
+        static bool IsUnnamedChild(LockedProgram one) => one.Record.Parent?.Sender is not null;
     }
 
     /// <summary>Deletes programs whose children the caller deletes too.</summary>
@@ -216,6 +210,32 @@ internal sealed class Deletions(SqlDatabase database)
         foreach (IGrouping<long, LockedProgram> ofTenant in failed.GroupBy(one => one.Tenant).OrderBy(one => one.Key))
             FailureTable.Forget(transaction, ofTenant.Key, [.. ofTenant.Select(program => program.Instance)]);
         DeletionLog.Add(transaction, programs, isReplacement);
+        RemoveRows(transaction, programs);
+        long[] instances = [.. programs.Select(program => program.Instance)];
+        foreach (LockedProgram program in programs)
+            EndWatches(transaction, program);
+        foreach (long tenant in programs.Select(program => program.Tenant).Distinct())
+            RunTable.Detach(transaction, tenant, instances);
+
+        // A one-shot program has a deployment of its own, under its own name.
+        List<LockedProgram> scripts = programs.FindAll(program =>
+            program.Record.Origin.Kind == ProgramKind.OneShot
+            && program.Record.Origin.Deployment == program.Record.Id.Name
+        );
+        foreach (LockedProgram script in scripts)
+        {
+            TenantTable.Lock(transaction, script.Tenant);
+            DeploymentTable.Delete(transaction, script.Tenant, script.Record.Origin.Deployment);
+            // The programs that it has started outlive its deployment, and so its pause.
+            PauseTable.Unpark(transaction, $"{script.Tenant}", script.Record.Origin.Deployment);
+        }
+        foreach (string tenant in scripts.Select(script => script.Record.Id.Tenant).Distinct())
+            Revisions.Advance(transaction, tenant);
+    }
+
+    /// <summary>Takes programs out of the catalog and of their tenants' usage, and tells nobody.</summary>
+    public static void RemoveRows(SqlTransaction transaction, List<LockedProgram> programs)
+    {
         long[] instances = [.. programs.Select(program => program.Instance)];
         transaction.Add(
             $"""
@@ -230,26 +250,6 @@ internal sealed class Deletions(SqlDatabase database)
             var freed = new TenantUsage { Programs = -tenant.Count() };
             TenantTable.AddUsage(transaction, $"id = {tenant.Key}", freed);
         }
-        foreach (LockedProgram program in programs)
-            EndWatches(transaction, program);
-        foreach (long tenant in programs.Select(program => program.Tenant).Distinct())
-            RunTable.Detach(transaction, tenant, instances);
-
-        // A one-shot program has a deployment of its own, under its own name. An import that fails removes only its own
-        // versions.
-        List<LockedProgram> scripts = programs.FindAll(program =>
-            program.Record is { Origin.Kind: ProgramKind.OneShot, IsStaged: false }
-            && program.Record.Origin.Deployment == program.Record.Id.Name
-        );
-        foreach (LockedProgram script in scripts)
-        {
-            TenantTable.Lock(transaction, script.Tenant);
-            DeploymentTable.Delete(transaction, script.Tenant, script.Record.Origin.Deployment);
-            // The programs that it has started outlive its deployment, and so its pause.
-            PauseTable.Unpark(transaction, $"{script.Tenant}", script.Record.Origin.Deployment);
-        }
-        foreach (string tenant in scripts.Select(script => script.Record.Id.Tenant).Distinct())
-            Revisions.Advance(transaction, tenant);
     }
 
     /// <summary>Notifies the program's watchers, and drops the calls that a successor would otherwise get.</summary>

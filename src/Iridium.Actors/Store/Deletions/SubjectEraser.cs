@@ -72,7 +72,7 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
     private static SqlText ChildrenOf(SqlText tenant, long[] parents) =>
         $"""
             FROM iridium_program p {Db.Index("iridium_program_parent")}
-            WHERE p.tenant = {tenant} AND {ImportTable.IsPublished("p")}
+            WHERE p.tenant = {tenant}
                 AND parent IN {parents} AND parent IS NOT NULL AND +parent_sender IS NOT NULL
             """;
 
@@ -83,7 +83,7 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
         long[] events = [.. await transaction.QueryAsync<long>(page)];
         Found expected = await FindInstancesAsync(transaction, events);
         List<LockedProgram> programs = await Deletions.LockAsync(transaction, expected.Instances);
-        if (await TenantTable.LockAsync(transaction, tenant) is not { } id)
+        if (await TenantTable.LockRowAsync(transaction, tenant) is not { } id)
             return (0, false);
         await PauseTable.RequireNoTransferAsync(transaction, tenant);
         if (await TryShortenQueueAsync(transaction, id, expected.Targets))
@@ -150,10 +150,9 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
         versions.RemoveAll(one => Handler.Parse(one.Handlers).All(handler => handler.Kind == HandlerKind.Own));
         string[] names = [.. ofRuns.Rows.Union(versions.Select(one => $"{one.Name}/{subject}"))];
 
-        SqlText isProgram = $"p.tenant = {_tenant} AND {ImportTable.IsPublished("p")}";
         SqlQuery<long>[] instances = Array.ConvertAll(names, name =>
             transaction.Add<long>(
-                $"SELECT instance FROM iridium_program p {Db.ByName} WHERE {isProgram} AND name = {name}"
+                $"SELECT instance FROM iridium_program p {Db.ByName} WHERE p.tenant = {_tenant} AND name = {name}"
             )
         );
         // Children follow their parent's deletion, unless that parent has expired or was replaced.

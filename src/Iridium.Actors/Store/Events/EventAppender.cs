@@ -67,13 +67,13 @@ internal sealed class EventAppender
     /// <param name="Earlier">The stored event of the same id, with one of its runs; null if there is none.</param>
     private sealed record Found(long Revision, bool IsUnchanged, Known? Earlier);
 
-    private sealed record Known(long ContentHash, bool HasData, string? Deployment, bool IsPublished);
+    private sealed record Known(long ContentHash, bool HasData, string? Deployment);
 
     private long Revision => _candidates[0].Rows[0].Revision;
 
     /// <summary>Adds the events. The transaction must have been flushed.</summary>
     /// <returns>Null if there is no such tenant, or if it cannot be in a shared transaction.</returns>
-    /// <exception cref="ProgramSuspendedException">The tenant has been moved.</exception>
+    /// <exception cref="ProgramSuspendedException">The tenant has been moved, or is being imported.</exception>
     public async ValueTask<List<Publication>?> CompleteAsync(DateTimeOffset now)
     {
         if (_locked.Rows is not [long tenant])
@@ -84,8 +84,9 @@ internal sealed class EventAppender
         subscribers ??= await ReadSubscribersAsync(tenant);
         if (subscribers is null)
             throw new ProgramSuspendedException(
-                $"Tenant {_tenant} has been moved, so the event was not stored. Publish it where the tenant is "
-                    + "now. If no other copy of the tenant runs, `iridium resume --all` lets this one continue."
+                $"Tenant {_tenant} has been moved, or is being imported, so the event was not stored. Publish it "
+                    + "again where the tenant is imported, once that is complete. `iridium resume --all` calls a move "
+                    + "off, if no other copy of the tenant runs."
             );
         List<Publication> publications = [];
         int routes = 0;
@@ -107,11 +108,6 @@ internal sealed class EventAppender
     private static Publication? FindRepetition(Candidate candidate, Known[] earlier)
     {
         StoredEvent published = candidate.Event;
-        // If the import failed, the row that has acknowledged this event would be removed.
-        if (earlier is [{ IsPublished: false }, ..])
-            return Reject(
-                new StoreUnavailableException($"An import is adding the event '{published.Id}'. Publish it again.")
-            );
         if (earlier is [var first, ..] && first.ContentHash != candidate.Identity.ContentHash)
             return Reject(
                 new IdempotencyKeyConflictException(
@@ -134,8 +130,7 @@ internal sealed class EventAppender
             $"0 AS revision, FALSE AS is_unchanged"
         );
         SqlText query = $"""
-            SELECT {revision}, e.content_hash, e.data IS NOT NULL AS has_data, r.deployment,
-                {ImportTable.IsPublished("e")} AS is_published
+            SELECT {revision}, e.content_hash, e.data IS NOT NULL AS has_data, r.deployment
             FROM (SELECT 1) one LEFT JOIN iridium_event e ON {EventLog.Is(TenantTable.IdOf(_tenant), identity)}
             LEFT JOIN iridium_run r {Db.Index("iridium_run_event")} ON r.tenant = e.tenant AND r.event = e.number
             """;
@@ -148,7 +143,7 @@ internal sealed class EventAppender
 
         static Known? ToKnown(SqlRow row) =>
             row.LongOrNull("content_hash") is { } hash
-                ? new(hash, row.Bool("has_data"), row.TextOrNull("deployment"), row.Bool("is_published"))
+                ? new(hash, row.Bool("has_data"), row.TextOrNull("deployment"))
                 : null;
     }
 
@@ -160,11 +155,11 @@ internal sealed class EventAppender
         return _cached;
     }
 
-    /// <returns>Null if the tenant has been moved.</returns>
+    /// <returns>Null if the tenant has been moved, or is being imported.</returns>
     private async ValueTask<KnownSubscribers?> ReadSubscribersAsync(long tenant)
     {
         SqlQuery<Subscriber> subscribers = EventRouter.ReadSubscribers(_transaction, $"{tenant}");
-        if (await _transaction.FindAsync<long?>($"SELECT {PauseTable.MoveOf($"{tenant}")}") is not null)
+        if (await _transaction.FindAsync<bool>($"SELECT {PauseTable.IsFrozen($"{tenant}")}"))
             return null;
         var known = new KnownSubscribers(_database.Generation, subscribers.Rows) { Revision = Revision };
         _log.Subscribers.Set(_tenant, _tenant, known);

@@ -64,11 +64,11 @@ internal sealed class EventLog(SqlDatabase database)
     /// <summary>For how long after its publication a repeated event is recognized.</summary>
     public static readonly TimeSpan IdRetention = TimeSpan.FromDays(7);
 
-    /// <summary>A condition on an event <c>e</c>: neither a run nor a move can still need it.</summary>
+    /// <summary>A condition on an event <c>e</c>: no run, move or import can still need it.</summary>
     private static readonly SqlText IsFinished = $"""
         NOT EXISTS (SELECT 1 FROM iridium_run u {Db.Index("iridium_run_event")}
             WHERE u.tenant = e.tenant AND u.event = e.number AND {SqlText.Raw(StoreTable.KeepsEvent)})
-            AND {PauseTable.MoveOf($"e.tenant")} IS NULL
+            AND NOT {PauseTable.IsFrozen($"e.tenant")}
         """;
 
     private static readonly SqlText RunsWithPrograms =
@@ -183,7 +183,7 @@ internal sealed class EventLog(SqlDatabase database)
 
     /// <summary>Adds an event unless its id is known.</summary>
     /// <param name="whole">The serialized event.</param>
-    /// <param name="import">The import that stages it; otherwise null.</param>
+    /// <param name="isImported">Whether it keeps its time, although the log has later events.</param>
     public void Insert(
         SqlTransaction transaction,
         long tenant,
@@ -191,7 +191,7 @@ internal sealed class EventLog(SqlDatabase database)
         StoredEvent header,
         byte[] whole,
         DateTimeOffset publishedAt,
-        long? import = null
+        bool isImported = false
     )
     {
         bool isOfWebhook = header.Source.StartsWith(EventNames.WebhookSourcePrefix, StringComparison.Ordinal);
@@ -204,7 +204,6 @@ internal sealed class EventLog(SqlDatabase database)
             ("content_hash", identity.ContentHash),
             ("webhook", isOfWebhook ? header.Source[EventNames.WebhookSourcePrefix.Length..] : null),
             ("expires_at", RunTable.After(publishedAt, Retention)),
-            ("imported_by", import),
             ("id", header.Id),
             ("type", header.Type),
             ("source", header.Source),
@@ -220,7 +219,7 @@ internal sealed class EventLog(SqlDatabase database)
                 AND published_at > {publishedAt} AND published_at < {RunTable.After(publishedAt, TimeSpan.FromDays(1))}
             ORDER BY published_at DESC LIMIT 1
             """;
-        SqlText at = SqlText.If(import is null, $"COALESCE(({latest}), {publishedAt})", $"{publishedAt}");
+        SqlText at = SqlText.If(!isImported, $"COALESCE(({latest}), {publishedAt})", $"{publishedAt}");
         transaction.Add(
             $"""
             INSERT INTO iridium_event ({columns:names}, published_at) VALUES ({columns:values}, {at})
@@ -317,9 +316,7 @@ internal sealed class EventLog(SqlDatabase database)
             $"""
             UPDATE iridium_event AS e
             SET {KeepOnlyId}
-            WHERE tenant = {Db.Hidden(tenant)} AND number IN {numbers} AND {IsFinished} AND {ImportTable.IsPublished(
-                "e"
-            )}
+            WHERE tenant = {Db.Hidden(tenant)} AND number IN {numbers} AND {IsFinished}
                 AND NOT EXISTS (SELECT 1 FROM {RunsWithPrograms} WHERE {IsOwnInstance})
             RETURNING number
             """
@@ -345,9 +342,7 @@ internal sealed class EventLog(SqlDatabase database)
     /// <summary>Deletes the oldest ids of each webhook, and of the other events, that exceed their limits.</summary>
     public async Task TrimIdsAsync(long tenant)
     {
-        // The ids of an import that can still fail must not push out the tenant's own.
-        SqlText isPublished = ImportTable.IsPublished("iridium_event");
-        SqlText ids = $"FROM iridium_event WHERE tenant = {tenant} AND data IS NULL AND {isPublished}";
+        SqlText ids = $"FROM iridium_event WHERE tenant = {tenant} AND data IS NULL";
         int most = database.Storage.MaxEventIds;
         SqlText surplus = $"COUNT(*) - CASE WHEN webhook IS NULL THEN {most} ELSE {most / WebhookDivisor} END";
         SqlText query =

@@ -39,7 +39,7 @@ internal sealed class EventQueries(SqlDatabase database)
             """;
         SqlText hasRun = $"AND EXISTS (SELECT 1 {RunsOfEvent} {IsFor("u", query)})";
         return $"""
-            FROM iridium_event e WHERE e.tenant = {owner} AND {ImportTable.IsPublished("e")} {isKept}
+            FROM iridium_event e WHERE e.tenant = {owner} {isKept}
                 {SqlText.If(query.After > 0, query.NewestFirst ? precedes : follows, Matches(query))}
                 {SqlText.If(query is not { Deployment: null, Program: null }, hasRun)}
             """;
@@ -97,7 +97,7 @@ internal sealed class EventQueries(SqlDatabase database)
     private static SqlText IsQueued(string tenant, EventQuery query) =>
         $"""
             r.tenant = {TenantTable.IdOf(tenant)} AND r.status = 'queued' AND r.status <> 'succeeded'
-                AND {ImportTable.IsPublished("r")} {IsFor("r", query)}
+                {IsFor("r", query)}
             """;
 
     private static SqlText IsFor(string run, EventQuery query) =>

@@ -14,9 +14,6 @@ internal sealed record RoutedEvent(long Tenant, SqlText Number, StoredEvent Head
 
     /// <inheritdoc cref="InboxRow.PinnedVersion"/>
     public int? PinnedVersion { get; init; }
-
-    /// <summary>The import that stages its rows; otherwise null.</summary>
-    public long? Import { get; init; }
 }
 
 /// <summary>What the store has given a new row of the inbox.</summary>
@@ -47,18 +44,15 @@ internal sealed class EventRouter(SqlDatabase database)
 
     /// <summary>Reads the deployments that get events, which the disabled ones do not.</summary>
     /// <param name="deployment">Null for all that have handlers.</param>
-    /// <param name="import">The import whose staged deployments to read; null for the published ones.</param>
     public static SqlQuery<Subscriber> ReadSubscribers(
         SqlTransaction transaction,
         SqlText tenant,
-        string? deployment = null,
-        long? import = null
+        string? deployment = null
     ) =>
         transaction.Add(
             $"""
             SELECT d.name, d.version, d.handlers FROM iridium_deployment d
             WHERE d.tenant = {tenant}
-                AND {SqlText.If(import is null, ImportTable.IsPublished("d"), $"d.imported_by = {import}")}
                 AND {SqlText.If(deployment is null, $"d.handlers <> ''", $"d.name = {deployment}")}
                 AND COALESCE({DeploymentStates.Of($"d.tenant", $"d.name")}, 'active') <> 'disabled'
                 AND d.version = (
@@ -85,10 +79,10 @@ internal sealed class EventRouter(SqlDatabase database)
         return transaction.Add(
             $"""
             INSERT INTO iridium_inbox (tenant, key, kind, target, state, due_at, function, deployment, event, run,
-                position, published_at, is_serial, routing, pinned_version, imported_by)
+                position, published_at, is_serial, routing, pinned_version)
             SELECT tenant, {route.IdempotencyKey}, 'event', program, 'due', {Db.NowPlus(InboxTable.Grace)}, handler,
                 deployment, event, number, COALESCE({routed.Position}, number), started_at, {route.IsSerial},
-                {routing}, {(long?)routed.PinnedVersion}, {routed.Import}
+                {routing}, {(long?)routed.PinnedVersion}
             FROM iridium_run WHERE {run} ON CONFLICT DO NOTHING RETURNING number, position, event, published_at
             """,
             row => new QueuedEvent(
@@ -132,7 +126,7 @@ internal sealed class EventRouter(SqlDatabase database)
                     after.Event == 0 ? current.Deployment : after.Target
                 )}, 'event', {after.Position})
                     AND target < {current.Deployment + "0"} AND kind = 'event' AND deployment = {current.Deployment}
-                    AND routing <> {current.Routing} AND {ImportTable.IsPublished("n")}
+                    AND routing <> {current.Routing}
                 ORDER BY target, kind, position LIMIT {ReroutePage}
                 """;
             IReadOnlyList<StaleRow> page = await database.QueryAsync<StaleRow>(stale).ConfigureAwait(false);

@@ -33,7 +33,7 @@ internal sealed class PackedInstanceTable(SqlDatabase database)
 
     /// <summary>The condition that joins those. Without its code, an instance cannot be replayed.</summary>
     public static readonly SqlText HasVersion = $"""
-        r.packed_instance IS NOT NULL AND {ImportTable.IsPublished("r")}
+        r.packed_instance IS NOT NULL
         AND d.tenant = r.tenant AND d.name = r.deployment AND d.version = r.packed_version
         """;
 

@@ -103,12 +103,11 @@ internal sealed class RunTable(SqlDatabase database)
         transaction.Add(
             $"""
             INSERT INTO iridium_run
-                (tenant, deployment, program, key, status, event, handler, call_key, started_at, imported_by, cause)
+                (tenant, deployment, program, key, status, event, handler, call_key, started_at, cause)
             VALUES ({routed.Tenant}, {route.Deployment}, {route.Target}, {key}, 'queued', {routed.Number},
-                {route.Function}, {route.IdempotencyKey}, {routed.PublishedAt}, {routed.Import}, {cause.ToByteArray()})
+                {route.Function}, {route.IdempotencyKey}, {routed.PublishedAt}, {cause.ToByteArray()})
             ON CONFLICT (tenant, program, key, retry) DO UPDATE SET status = 'queued', ended_at = NULL, outcome = NULL,
                 call_key = excluded.call_key, packed_instance = NULL
-            WHERE excluded.imported_by IS NULL
             """
         );
         return $"tenant = {routed.Tenant} AND program = {route.Target} AND key = {key} AND retry = 0";
@@ -268,7 +267,7 @@ internal sealed class RunTable(SqlDatabase database)
             $"""
             SELECT {Columns} FROM iridium_run r {index}
             WHERE r.tenant = {TenantTable.IdOf(tenant)} AND {number} <= {query.From ?? long.MaxValue}
-                AND {ImportTable.IsPublished("r")} AND (r.event IS NOT NULL
+                AND (r.event IS NOT NULL
                     OR (SELECT {CatalogTable.IsVisible} FROM iridium_program p WHERE p.instance = r.instance))
                 {SqlText.If(query.OmitsEvents, ofInstance, ofProgram)}
                 {SqlText.If(query.Deployment is not null, $"AND r.deployment = {query.Deployment}")}
@@ -303,7 +302,7 @@ internal sealed class RunTable(SqlDatabase database)
                 SELECT * FROM (SELECT deployment, status, event, instance
                   FROM iridium_run r {Db.Index("iridium_run_status")}
                     WHERE tenant = {TenantTable.IdOf(tenant)} AND status = {status} AND status <> 'succeeded'
-                        AND {ImportTable.IsPublished("r")} ORDER BY number DESC LIMIT {MaxCounted:literal}) latest
+                        ORDER BY number DESC LIMIT {MaxCounted:literal}) latest
                 """;
     }
 
@@ -312,7 +311,7 @@ internal sealed class RunTable(SqlDatabase database)
             $"""
             SELECT COUNT(*) FROM iridium_run r {IndexOfStatuses(deployment)}
             WHERE tenant = {TenantTable.IdOf(tenant)} AND status IN ('queued', 'running', 'waiting')
-                AND status <> 'succeeded' AND deployment = {deployment} AND {ImportTable.IsPublished("r")}
+                AND status <> 'succeeded' AND deployment = {deployment}
             """
         );
 

@@ -30,7 +30,7 @@ internal sealed record TenantBacklog(
                 (SELECT COUNT(r.event) {runs} AND r.status = 'failed') AS failed,
                 (SELECT COUNT(DISTINCT f.deployment) FROM iridium_failure f
                     WHERE f.tenant = t.id AND f.health <> 'closed') AS failing
-            FROM iridium_tenant t WHERE t.name IS NOT NULL
+            FROM iridium_tenant t WHERE t.name IS NOT NULL AND NOT t.is_importing
             """,
             row => new TenantBacklog(
                 row.Text("name"),

@@ -46,7 +46,7 @@ internal sealed class FailureInbox(SqlDatabase database)
         );
 
     /// <summary>An archive has no groups. Without one, a deployment that arrives failing would never recover.</summary>
-    public static void AppendImported(SqlTransaction transaction, long tenant, long import) =>
+    public static void AppendImported(SqlTransaction transaction, long tenant) =>
         transaction.Add(
             $"""
             INSERT INTO iridium_occurrence
@@ -54,8 +54,7 @@ internal sealed class FailureInbox(SqlDatabase database)
             SELECT p.tenant, p.origin, p.instance, (SELECT o.version FROM iridium_origin o WHERE o.id = p.origin),
                 {Db.Now}, 1, {FailureGroup.Other:encoded}, {SourceLocation.Unknown.ToString():encoded},
                 {"It was open when its program was imported.":encoded}, p.unobserved_failures, 0
-            {PauseTable.ProgramsOf($"{tenant}", $"{import}")}
-                AND {HealthSweep.IsOpen($"p.unobserved_failures")}
+            FROM iridium_program p WHERE p.tenant = {tenant} AND {HealthSweep.IsOpen($"p.unobserved_failures")}
             """
         );
 

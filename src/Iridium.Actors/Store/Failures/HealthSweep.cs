@@ -133,10 +133,10 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
         $"""
             SELECT f.health AS kind, f.tenant, f.number FROM iridium_failure f {Db.Index("iridium_failure_last")}
             WHERE f.health IN ('opened', 'announced') AND (f.health = 'opened' OR {MayBeClosed})
-                AND {PauseTable.MoveOf($"f.tenant")} IS NULL
+                AND NOT {PauseTable.IsFrozen($"f.tenant")}
             UNION ALL SELECT 'ungrouped', id, NULL FROM ({FailureInbox.Tenants}) ungrouped
             UNION ALL SELECT 'full', t.id, NULL FROM iridium_tenant t
-                WHERE {IsNearlyFull(now)} AND {PauseTable.MoveOf($"t.id")} IS NULL
+                WHERE {IsNearlyFull(now)} AND NOT {PauseTable.IsFrozen($"t.id")}
             """;
 
     /// <returns>Whether anything has changed.</returns>
@@ -147,7 +147,7 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
         string? name = await transaction.FindAsync<string>(
             $"""
             SELECT name FROM iridium_tenant t
-            WHERE id = {tenant} AND name IS NOT NULL AND {PauseTable.MoveOf($"t.id")} IS NULL
+            WHERE id = {tenant} AND name IS NOT NULL AND NOT {PauseTable.IsFrozen($"t.id")}
             """
         );
         if (name is null)

@@ -58,7 +58,6 @@ internal sealed class InboxTable(SqlDatabase database)
         $"""
             FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
             WHERE n.tenant = {tenant} AND n.target = {target} AND n.kind = 'event' AND n.position >= {from}
-                AND {ImportTable.IsPublished("n")}
             ORDER BY n.position, n.number
             """;
 
@@ -239,7 +238,7 @@ internal sealed class InboxTable(SqlDatabase database)
             SELECT t.name, due.deployment, due.state, 0 AS work FROM (
                 SELECT DISTINCT tenant, deployment, state FROM iridium_inbox n {Db.Index("iridium_inbox_due")}
                 WHERE {IsDue(window, ahead, withHealth)}) due
-            JOIN iridium_tenant t ON t.id = due.tenant WHERE t.name IS NOT NULL
+            JOIN iridium_tenant t ON t.id = due.tenant WHERE t.name IS NOT NULL AND NOT t.is_importing
             {Or(DueWork.Programs, CatalogQueries.FirstDue(horizon))}
             {Or(DueWork.StalledPrograms, $"SELECT 1 {CatalogQueries.Stalled}")}
             {Or(DueWork.Occurrences, $"SELECT 1 WHERE {ScheduleTable.Earliest(horizon)} IS NOT NULL")}
@@ -313,7 +312,7 @@ internal sealed class InboxTable(SqlDatabase database)
 
     private static SqlText IsDue(TimeSpan? window, TimeSpan ahead, bool withHealth) =>
         $"""
-            due_at <= (SELECT {Db.NowPlus(ahead)}) AND {ImportTable.IsPublished("n")}
+            due_at <= (SELECT {Db.NowPlus(ahead)})
             {SqlText.If(!withHealth, $"AND kind <> 'health'")}
             {SqlText.If(window is not null, $"AND due_at >= (SELECT {Db.NowPlus(-window ?? default)})")}
             """;

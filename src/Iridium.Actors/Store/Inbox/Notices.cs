@@ -63,10 +63,6 @@ internal sealed class Notices(SqlDatabase database)
             """
         );
 
-    /// <summary>Adds a notice that an import stages.</summary>
-    public static void Stage(SqlTransaction transaction, Notice notice, bool isDue, long import) =>
-        transaction.Add($"{Insert(notice, $"{isDue}", import)} ON CONFLICT DO NOTHING");
-
     /// <summary>
     /// Has a program told that its failures were closed, if that can release its events or end it. No activation takes
     /// part in a dismissal.
@@ -93,7 +89,7 @@ internal sealed class Notices(SqlDatabase database)
     public static SqlStatement AnnounceEnd(SqlTransaction transaction, SqlText tenant, string ended) =>
         transaction.AddIndependent(Wake(tenant, ended));
 
-    /// <summary>Wakes the notices of resumed programs, also those that await one which was not imported.</summary>
+    /// <summary>Wakes the notices of resumed programs, also those that await one which no longer exists.</summary>
     /// <param name="isResumed">A condition on a program <c>p</c>.</param>
     public static void Resume(SqlTransaction transaction, SqlText isResumed) =>
         transaction.Add(
@@ -190,12 +186,12 @@ internal sealed class Notices(SqlDatabase database)
             WHERE {AwaitsProgram} AND tenant = {tenant} AND awaits = {awaited}
             """;
 
-    private static SqlText Insert(Notice notice, SqlText isDue, long? import = null) =>
+    private static SqlText Insert(Notice notice, SqlText isDue) =>
         $"""
             INSERT INTO iridium_inbox
-                (tenant, key, kind, target, awaits, function, arguments, call_number, imported_by, state, due_at)
+                (tenant, key, kind, target, awaits, function, arguments, call_number, state, due_at)
             SELECT id, {notice.Key}, {notice.Kind}, {notice.Target.Name}, {notice.Awaits}, {notice.Function},
-                {notice.Arguments}, {notice.Call}, {import}, CASE WHEN {isDue} THEN 'due' ELSE 'waiting' END,
+                {notice.Arguments}, {notice.Call}, CASE WHEN {isDue} THEN 'due' ELSE 'waiting' END,
                 CASE WHEN {isDue} THEN {Db.Now} END
             FROM iridium_tenant WHERE name = {notice.Target.Tenant}
             """;

@@ -226,9 +226,6 @@ internal sealed class BatchTable(SqlDatabase database)
                 foreach (LockedProgram program in locked)
                     CatalogTable.Dismiss(transaction, changes[program.Instance].Row!);
                 break;
-            case JobAction.Resume:
-                PauseTable.Resume(transaction, [.. valid]);
-                break;
         }
         return outcomes;
     }

@@ -85,7 +85,8 @@ CREATE TABLE iridium_tenant (
     id INTEGER PRIMARY KEY AUTOINCREMENT,
     name TEXT UNIQUE,                       -- A deleted tenant gives up its name at once. Its id is never used again.
     deleted_by INTEGER,                     -- The job that removes its rows.
-    is_provisional BOOLEAN NOT NULL DEFAULT FALSE, -- Only an unpublished import has asked for it.
+    is_importing BOOLEAN NOT NULL DEFAULT FALSE,   -- An import is writing its rows, and no reader sees them.
+    is_provisional BOOLEAN NOT NULL DEFAULT FALSE, -- Only that import has asked for it.
     max_programs INTEGER,
     max_stored_bytes INTEGER,
     max_history_bytes INTEGER,
@@ -180,21 +181,20 @@ CREATE TABLE iridium_rate_limit (
     UNIQUE (tenant, name)
 );
 
--- What does not run, and why. The scope is a tenant, a deployment, or the rows whose imported_by is this id. An import
--- begins as 'staging', and becomes 'import' when it is published or else 'abandoned'. Only published rows are visible.
+-- What does not run, and why. The scope is a tenant or a deployment. The pause of an import begins as 'staging', and
+-- becomes 'import' when the import is complete, or else 'abandoned'.
 -- A disabled deployment has the reason 'disabling' until its instances have ended and its runs are cancelled.
 CREATE TABLE iridium_pause (
     tenant INTEGER NOT NULL,
     id INTEGER NOT NULL UNIQUE,
-    scope TEXT NOT NULL CHECK (scope IN ('tenant', 'deployment', 'import')),
+    scope TEXT NOT NULL CHECK (scope IN ('tenant', 'deployment')),
     deployment TEXT,
     reason TEXT NOT NULL CHECK (reason IN
         ('operator', 'disabling', 'disabled', 'move', 'staging', 'import', 'abandoned')),
     renewed_at TIMESTAMP,                   -- When the node that stages an import was last alive.
     steps INTEGER NOT NULL DEFAULT 0,       -- The transactions that an import has committed.
     PRIMARY KEY (tenant, id),
-    CHECK ((scope = 'deployment') = (deployment IS NOT NULL)),
-    CHECK ((scope = 'import') = (reason IN ('staging', 'import', 'abandoned')))
+    CHECK ((scope = 'deployment') = (deployment IS NOT NULL))
 );
 
 -- ============================================================
@@ -244,7 +244,6 @@ CREATE TABLE iridium_deployment (
     check_at TIMESTAMP,                     -- When the sweep next checks whether this old version can be removed.
     unused_since TIMESTAMP,
     awaited_at TIMESTAMP,                   -- When the sweep last found a waiting program that may have run on it.
-    imported_by INTEGER,                    -- The import that has brought it, unless it was resumed on its own.
     handlers TEXT,                          -- Null unless it has any, or its instances expire.
     schedules TEXT,                         -- In the latest version: how far each schedule has come, as JSON.
     occurs_at TIMESTAMP,                    -- When to try them next, on the programs' clock; null during a pause.
@@ -310,7 +309,6 @@ CREATE TABLE iridium_program (
     wake_at TIMESTAMP,                      -- When it is due.
     is_parked BOOLEAN NOT NULL DEFAULT FALSE, -- It is due, but an operator's pause holds it, so no poll reads it.
     reserved_until TIMESTAMP,               -- A restore keeps it inactive until then.
-    imported_by INTEGER,                    -- The import that has brought it, unless it was resumed on its own.
     ended_at TIMESTAMP,
     is_dormant BOOLEAN NOT NULL DEFAULT FALSE, -- Only links or a failed run keep this instance of one event.
 
@@ -361,7 +359,7 @@ CREATE INDEX iridium_program_rejection ON iridium_program (origin, name) WHERE r
 CREATE INDEX iridium_program_parent ON iridium_program (tenant, parent, name) WHERE parent IS NOT NULL;
 -- The children to delete with a program.
 CREATE INDEX iridium_program_parent_sender ON iridium_program (tenant, parent_sender) WHERE parent_sender IS NOT NULL;
--- An imported program by its sender id, and the programs of an import.
+-- An imported program by its sender id.
 CREATE UNIQUE INDEX iridium_program_sender ON iridium_program (tenant, sender) WHERE sender IS NOT NULL;
 -- The programs of a node that has lost its lease.
 CREATE INDEX iridium_program_owner ON iridium_program (owner) WHERE owner IS NOT NULL;
@@ -628,8 +626,6 @@ CREATE TABLE iridium_event (
     webhook TEXT,                           -- The webhook that has received it. Each has its own limit of ids.
     published_at TIMESTAMP NOT NULL,
     expires_at TIMESTAMP,                   -- When the sweep next looks at it.
-    imported_by INTEGER,                    -- The import that has brought it.
-    refilled_by INTEGER,                    -- The import that has given it its data back.
     id TEXT,
     type TEXT,
     source TEXT,
@@ -664,7 +660,6 @@ CREATE TABLE iridium_run (
     started_at TIMESTAMP NOT NULL,          -- When it was queued, until it starts.
     ended_at TIMESTAMP,
     expires_at TIMESTAMP,
-    imported_by INTEGER,                    -- The import that has brought it.
     output_start INTEGER NOT NULL DEFAULT 0,
     output_end INTEGER,
     cause BLOB NOT NULL,                    -- A RunCause of journal.proto.
@@ -702,7 +697,6 @@ CREATE TABLE iridium_inbox (
     attempts INTEGER NOT NULL DEFAULT 0,    -- How often it has been turned away since it was last woken.
     reason TEXT,                            -- Why it was last turned away.
     revision INTEGER NOT NULL DEFAULT 0,    -- Keeps a late refusal from undoing a wake-up.
-    imported_by INTEGER,                    -- The import that has brought it.
     function TEXT,                          -- What an event or a watch calls.
     -- Only an event has these.
     deployment TEXT,

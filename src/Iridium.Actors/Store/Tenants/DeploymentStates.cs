@@ -68,14 +68,14 @@ internal sealed class DeploymentStates(SqlDatabase database)
                 PauseTable.Unpark(transaction, TenantTable.IdOf(seen.Tenant), seen.Name);
             if (await TenantTable.LockAsync(transaction, seen.Tenant) is not { } tenant)
                 return false;
-            if (await transaction.FindAsync<long?>($"SELECT {PauseTable.MoveOf($"{tenant}")}") is not null)
+            if (await transaction.FindAsync<bool>($"SELECT {PauseTable.IsFrozen($"{tenant}")}"))
                 throw new ProgramSuspendedException(
                     $"Tenant {seen.Tenant} has been moved. Change the state of '{seen.Name}' where it runs now."
                 );
             List<DeploymentState> current = await transaction.QueryAsync(
                 $"""
                 SELECT {Of($"d.tenant", $"d.name")} AS deployment_state FROM iridium_deployment d
-                WHERE d.tenant = {tenant} AND d.name = {seen.Name} AND {ImportTable.IsPublished("d")}
+                WHERE d.tenant = {tenant} AND d.name = {seen.Name}
                     AND NOT EXISTS (SELECT 1 FROM iridium_pause
                         WHERE tenant = d.tenant AND deployment = d.name AND reason = 'disabling') LIMIT 1
                 """,
@@ -101,7 +101,7 @@ internal sealed class DeploymentStates(SqlDatabase database)
     {
         SqlText query = $"""
             SELECT id, tenant, deployment, reason FROM iridium_pause s WHERE tenant = {TenantTable.IdOf(tenant)}
-                AND deployment = {deployment} AND reason <> 'operator' AND {PauseTable.MoveOf($"s.tenant")} IS NULL
+                AND deployment = {deployment} AND reason <> 'operator' AND NOT {PauseTable.IsFrozen($"s.tenant")}
             """;
         if (await database.FindAsync<StoredPause>(query).ConfigureAwait(false) is not { } pause)
             return;
@@ -138,7 +138,7 @@ internal sealed class DeploymentStates(SqlDatabase database)
             )} CROSS JOIN iridium_program p
             WHERE r.tenant = {pause.Tenant} AND r.status = 'failed' AND r.status <> 'succeeded'
                 AND r.deployment = {pause.Deployment} AND +r.event IS NOT NULL AND p.instance = r.instance
-                AND p.unobserved_failures > p.dismissed_failures AND {ImportTable.IsPublished("p")} LIMIT {Page}
+                AND p.unobserved_failures > p.dismissed_failures LIMIT {Page}
             """
         );
         if (page.Count == 0)
@@ -159,7 +159,7 @@ internal sealed class DeploymentStates(SqlDatabase database)
             $"""
             SELECT p.instance FROM iridium_origin o CROSS JOIN iridium_program p {Db.Index("iridium_program_origin")}
             WHERE o.tenant = {pause.Tenant} AND o.deployment = {pause.Deployment} AND p.origin = o.id
-                AND {StoredStatus.IsAlive("p")} AND {ImportTable.IsPublished("p")} LIMIT {Page}
+                AND {StoredStatus.IsAlive("p")} LIMIT {Page}
             """
         );
         if (page.Count == 0)

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Iridium.Actors.Store.Sql;
 
 namespace Iridium.Actors.Store;
@@ -9,7 +8,7 @@ internal sealed record StoredPause(long Id, long Tenant, string? Deployment, str
 /// <summary>What does not run, and why. <see cref="ImportTable"/> writes the pauses of imports.</summary>
 /// <remarks>
 /// A program in the scope of a pause is never activated, and a deployment in it creates no instances. A move or an
-/// import also freezes the rows, so whoever adds its pause then fences the programs. An operator's pause of a tenant or
+/// import also freezes the rows, so a move then fences the programs. An operator's pause of a tenant or
 /// a deployment only stops code: nodes read it with the tenant's settings, stop its programs, and confirm that.
 /// </remarks>
 internal sealed class PauseTable(SqlDatabase database)
@@ -17,59 +16,45 @@ internal sealed class PauseTable(SqlDatabase database)
     private const int ParkPage = 1000;
 
     /// <summary>The id of the move or the import that suspends the program <c>p</c>; null if there is none.</summary>
-    public static readonly SqlText OfProgram = Find($"p.tenant", $"p.imported_by");
+    public static readonly SqlText OfProgram = TransferOf($"p.tenant");
 
     /// <summary>The same for the version <c>d</c> of a deployment.</summary>
-    public static readonly SqlText OfVersion = Find($"d.tenant", $"d.imported_by");
+    public static readonly SqlText OfVersion = TransferOf($"d.tenant");
 
     /// <summary>The same for a new program of the origin <c>o</c>.</summary>
-    public static readonly SqlText OfOrigin = Find($"o.tenant", $"NULL");
+    public static readonly SqlText OfOrigin = TransferOf($"o.tenant");
 
     /// <summary>The condition that no pause of any kind has the program <c>p</c> in its scope.</summary>
-    public static readonly SqlText ProgramMayRun = MayRun($"p.tenant", DeploymentOfProgram, $"p.imported_by");
+    public static readonly SqlText ProgramMayRun = MayRun($"p.tenant", DeploymentOfProgram);
 
     /// <summary>The same for the version <c>d</c> of a deployment.</summary>
-    public static readonly SqlText VersionMayRun = MayRun($"d.tenant", $"d.name", $"d.imported_by");
+    public static readonly SqlText VersionMayRun = MayRun($"d.tenant", $"d.name");
 
     private static SqlText DeploymentOfProgram =>
         $"(SELECT own.deployment FROM iridium_origin own WHERE own.id = p.origin)";
 
     public static long NewId() => Random.Shared.NextInt64(1L << 60, 1L << 62);
 
-    public static string Format(long id) => id.ToString("x", CultureInfo.InvariantCulture);
-
-    /// <exception cref="ArgumentException">The text is not an id.</exception>
-    public static long Parse(string id, string parameter) =>
-        id.Length == 16
-        && long.TryParse(id, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out long value)
-            ? value
-            : throw new ArgumentException("An import's id has 16 hexadecimal digits. The import prints it.", parameter);
-
     /// <summary>Returns the condition that an operator has suspended a tenant.</summary>
     public static SqlText IsSuspended(SqlText tenant) => $"({OfTenant(tenant, $"'operator'")} IS NOT NULL)";
 
-    /// <summary>Returns an expression for the id of a tenant's move, which is null if it has not moved.</summary>
-    public static SqlText MoveOf(SqlText tenant) => OfTenant(tenant, $"'move'");
+    /// <summary>
+    /// Returns the condition that a tenant has been moved, or is being imported. Its log must then not change, because
+    /// the archive would miss that, or undo it.
+    /// </summary>
+    public static SqlText IsFrozen(SqlText tenant) =>
+        $"""
+            ((SELECT 1 FROM iridium_pause z
+                WHERE z.tenant = {tenant} AND (z.reason = 'move' OR {ImportTable.IsOpen}) LIMIT 1) IS NOT NULL)
+            """;
+
+    /// <summary>Returns the condition that a whole tenant is paused, for any reason.</summary>
+    public static SqlText HasAny(SqlText tenant) =>
+        $"((SELECT 1 FROM iridium_pause z WHERE z.tenant = {tenant} AND z.scope = 'tenant' LIMIT 1) IS NOT NULL)";
 
     /// <summary>No index has the suspended programs, so a query asks this before it looks for them.</summary>
     public static ValueTask<bool> HasAnyAsync(SqlTransaction transaction, string tenant) =>
-        transaction.FindAsync<bool>(
-            $"SELECT 1 FROM iridium_pause WHERE tenant = {TenantTable.IdOf(tenant)} AND scope <> 'deployment' LIMIT 1"
-        );
-
-    /// <summary>Selects the programs <c>p</c> of an import.</summary>
-    public static SqlText ProgramsOf(SqlText tenant, SqlText import) =>
-        $"""
-            FROM iridium_program p {Db.Index("iridium_program_sender")}
-            WHERE p.tenant = {tenant} AND p.sender IS NOT NULL AND p.imported_by = {import}
-            """;
-
-    /// <summary>Takes programs that the transaction has locked out of the pauses of their imports.</summary>
-    public static void Resume(SqlTransaction transaction, long[] instances)
-    {
-        Notices.Resume(transaction, $"p.instance IN {instances}");
-        transaction.Add($"UPDATE iridium_program SET imported_by = NULL WHERE instance IN {instances}");
-    }
+        transaction.FindAsync<bool>($"SELECT {HasAny(TenantTable.IdOf(tenant))}");
 
     /// <summary>Adds or ends an operator's pause of a tenant that the transaction has locked.</summary>
     public void SetSuspended(SqlTransaction transaction, long tenant, bool isSuspended)
@@ -114,6 +99,10 @@ internal sealed class PauseTable(SqlDatabase database)
     public Task<long?> FindMoveAsync(string tenant) =>
         database.FindAsync<long?>($"SELECT {MoveOf(TenantTable.IdOf(tenant))}");
 
+    /// <summary>Returns whether a move or an import suspends a tenant.</summary>
+    public Task<bool> HasTransferAsync(string tenant) =>
+        database.FindAsync<bool>($"SELECT {TransferOf(TenantTable.RowOf(tenant))} IS NOT NULL");
+
     /// <summary>Takes paused programs from their nodes.</summary>
     /// <remarks>An inactive one gets a new epoch too, because a node may have placed it before the pause.</remarks>
     /// <returns>Those that were active, as they were.</returns>
@@ -135,30 +124,15 @@ internal sealed class PauseTable(SqlDatabase database)
             return locked.Select(program => program.Record).Where(program => program.State.Owner is not null).ToList();
         });
 
-    /// <summary>Ends the pause of one import, or with null those of the tenant's move and of all its imports.</summary>
-    /// <returns>The number of their programs; null if there was no such pause.</returns>
-    /// <exception cref="ProgramRejectedException">Only a part of a moved tenant would be resumed.</exception>
-    public Task<long?> EndAsync(string tenant, long? import) =>
+    /// <summary>Calls off a tenant's move, or lets it run after its import.</summary>
+    /// <returns>The number of its programs; null if neither has suspended it.</returns>
+    public Task<long?> EndTransferAsync(string tenant) =>
         database.WriteAsync("resume", async ValueTask<long?> (transaction) =>
         {
             long? id = await TenantTable.LockAsync(transaction, tenant);
-            if (import is not null)
-                await RequireNotMovedAsync(transaction, tenant);
-            List<(long Id, bool IsMove)> ended = await transaction.QueryAsync(
-                $"""
-                DELETE FROM iridium_pause
-                WHERE tenant = {id} AND reason IN ('move', 'import') AND id = COALESCE({import}, id)
-                RETURNING id, reason
-                """,
-                row => (row.Long("id"), row.Text("reason") == "move")
-            );
-            if (ended.Count == 0)
+            if (id is null || await transaction.ExecuteAsync(DeleteTransfers(id.Value)) == 0)
                 return null;
-            long[] imports = [.. ended.Select(pause => pause.Id)];
-            SqlText isResumed = $"""
-                p.tenant = {id} AND {CatalogTable.IsVisible} AND {OfProgram} IS NULL
-                {SqlText.If(!ended.Exists(pause => pause.IsMove), $"AND p.imported_by IN {imports}")}
-                """;
+            SqlText isResumed = $"p.tenant = {id} AND {CatalogTable.IsVisible}";
             long programs = await transaction.FindAsync<long>(
                 $"SELECT COUNT(*) FROM iridium_program p WHERE {isResumed}"
             );
@@ -167,44 +141,13 @@ internal sealed class PauseTable(SqlDatabase database)
             return programs;
         });
 
-    /// <summary>Takes programs out of the pauses of their imports.</summary>
-    /// <returns>The number of programs that were still suspended.</returns>
-    public Task<int> ResumeAsync(IEnumerable<ProgramRecord> programs) =>
-        database.WriteAsync("resume", async transaction =>
-        {
-            long[] instances = [.. programs.Select(program => program.Instance)];
-            List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, instances);
-            Resume(transaction, instances);
-            return locked.Count(program => program.Record.Suspension is not null);
-        });
-
-    /// <summary>Takes deployments out of the pauses of their imports.</summary>
-    /// <param name="deployment">Null for all of the tenant's.</param>
-    /// <param name="import">Null for any.</param>
-    /// <returns>The number of versions that were suspended.</returns>
-    /// <inheritdoc cref="EndAsync" path="/exception"/>
-    public Task<int> ResumeDeploymentsAsync(string tenant, string? deployment, long? import) =>
-        database.WriteAsync("resume", async transaction =>
-        {
-            long? id = await TenantTable.LockAsync(transaction, tenant);
-            await RequireNotMovedAsync(transaction, tenant);
-            int versions = await transaction.ExecuteAsync(
-                $"""
-                UPDATE iridium_deployment SET imported_by = NULL
-                WHERE tenant = {id} AND name = COALESCE({deployment}, name) AND imported_by IN (
-                    SELECT z.id FROM iridium_pause z
-                    WHERE z.tenant = {id} AND z.reason = 'import' AND z.id = COALESCE({import}, z.id))
-                """
-            );
-            if (versions > 0)
-                Revisions.Advance(transaction, tenant);
-            return versions;
-        });
+    /// <summary>Returns the statement that ends the pauses of a tenant's move and of its complete import.</summary>
+    public static SqlText DeleteTransfers(long tenant) =>
+        $"DELETE FROM iridium_pause WHERE tenant = {tenant} AND reason IN ('move', 'import')";
 
     /// <summary>
-    /// Ends the pause of an import whose parts have all been resumed or deleted one by one, or continues to disable a
-    /// deployment whose node may have failed, or parks paused programs that have become due. Each poll of the scheduler
-    /// would otherwise pass over all of those; see the benchmark <c>pause</c>.
+    /// Continues to disable a deployment whose node may have failed, or parks paused programs that have become due.
+    /// Each poll of the scheduler would otherwise pass over all of those; see the benchmark <c>pause</c>.
     /// </summary>
     /// <returns>Whether there may be more.</returns>
     public async Task<bool> SweepAsync(DateTimeOffset now)
@@ -213,12 +156,7 @@ internal sealed class PauseTable(SqlDatabase database)
             return false;
         if (pause.Reason == "operator")
             return await database.WriteAsync("sweep", ParkAsync).ConfigureAwait(false) > 0;
-        if (pause.Reason == "import")
-            await database
-                .ExecuteAsync("sweep", $"DELETE FROM iridium_pause WHERE id = {pause.Id}")
-                .ConfigureAwait(false);
-        else
-            await new DeploymentStates(database).ContinueDisablingAsync(pause, now).ConfigureAwait(false);
+        await new DeploymentStates(database).ContinueDisablingAsync(pause, now).ConfigureAwait(false);
         return true;
 
         ValueTask<int> ParkAsync(SqlTransaction transaction)
@@ -238,10 +176,7 @@ internal sealed class PauseTable(SqlDatabase database)
         $"""
             SELECT s.id, s.tenant, s.deployment, s.reason FROM iridium_pause s WHERE CASE s.reason
                 WHEN 'operator' THEN (SELECT 1 {Waking($"s.tenant", $"s.deployment")} AND {IsUnparked(now)} LIMIT 1) = 1
-                WHEN 'disabling' THEN {MoveOf($"s.tenant")} IS NULL
-                WHEN 'import' THEN (SELECT 1 {ProgramsOf($"s.tenant", $"s.id")} LIMIT 1) IS NULL AND
-                    (SELECT 1 FROM iridium_deployment d WHERE d.tenant = s.tenant AND d.imported_by = s.id LIMIT 1)
-                        IS NULL END
+                WHEN 'disabling' THEN NOT {IsFrozen($"s.tenant")} END
             LIMIT 1
             """;
 
@@ -255,29 +190,22 @@ internal sealed class PauseTable(SqlDatabase database)
                 AND (CAST({deployment} AS TEXT) IS NULL OR {DeploymentOfProgram} = {deployment})
             """;
 
-    private static SqlText Find(SqlText tenant, SqlText import) =>
+    private static SqlText MoveOf(SqlText tenant) => OfTenant(tenant, $"'move'");
+
+    private static SqlText TransferOf(SqlText tenant) =>
         $"""
             (SELECT z.id FROM iridium_pause z
-                WHERE z.tenant = {tenant} AND (z.reason = 'move' OR z.id = {import}) LIMIT 1)
+                WHERE z.tenant = {tenant} AND z.scope = 'tenant' AND z.reason <> 'operator' LIMIT 1)
             """;
 
-    private static SqlText MayRun(SqlText tenant, SqlText deployment, SqlText import) =>
+    private static SqlText MayRun(SqlText tenant, SqlText deployment) =>
         $"""
-            ((SELECT 1 FROM iridium_pause z WHERE z.tenant = {tenant} AND CASE z.scope WHEN 'tenant' THEN TRUE
-                WHEN 'import' THEN z.id = {import} ELSE z.deployment = {deployment} END LIMIT 1) IS NULL)
+            ((SELECT 1 FROM iridium_pause z
+                WHERE z.tenant = {tenant} AND (z.scope = 'tenant' OR z.deployment = {deployment}) LIMIT 1) IS NULL)
             """;
 
     private static SqlText OfTenant(SqlText tenant, SqlText reason) =>
         $"(SELECT z.id FROM iridium_pause z WHERE z.tenant = {tenant} AND z.scope = 'tenant' AND z.reason = {reason})";
-
-    private static async ValueTask RequireNotMovedAsync(SqlTransaction transaction, string tenant)
-    {
-        if (await transaction.FindAsync<long?>($"SELECT {MoveOf(TenantTable.IdOf(tenant))}") is not null)
-            throw new ProgramRejectedException(
-                $"Tenant {tenant} has been moved, so no part of it can be resumed on its own. If no other copy of it "
-                    + $"runs, `iridium resume --all --tenant {tenant}` calls the move off."
-            );
-    }
 
     /// <remarks>The tenant's lock keeps it from getting two pauses for one reason.</remarks>
     private void PauseTenant(SqlTransaction transaction, long tenant, SqlText reason) =>
@@ -293,8 +221,7 @@ internal sealed class PauseTable(SqlDatabase database)
     /// <exception cref="ProgramSuspendedException">The tenant has been moved, or is being imported.</exception>
     public static async ValueTask<bool> RequireNoTransferAsync(SqlTransaction transaction, string tenant)
     {
-        SqlText isTransfer = $"tenant = {TenantTable.IdOf(tenant)} AND (reason = 'move' OR {ImportTable.IsOpen})";
-        if (await transaction.FindAsync<bool>($"SELECT TRUE FROM iridium_pause WHERE {isTransfer} LIMIT 1"))
+        if (await transaction.FindAsync<bool>($"SELECT {IsFrozen(TenantTable.RowOf(tenant))}"))
             throw new ProgramSuspendedException(
                 $"Tenant {tenant} has been moved, or is being imported. Repeat this where it runs afterward."
             );

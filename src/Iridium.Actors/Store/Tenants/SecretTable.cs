@@ -119,7 +119,7 @@ internal sealed class SecretTable(SqlDatabase database)
     /// <summary>Lists the hosts that have secrets, as <see cref="ListOfHostAsync"/> takes them.</summary>
     public Task<IReadOnlyList<string>> ListHostsAsync(string tenant) =>
         database.QueryAsync(
-            $"SELECT DISTINCT host FROM iridium_secret WHERE tenant = {TenantTable.IdOf(tenant)}",
+            $"SELECT DISTINCT host FROM iridium_secret WHERE tenant = {TenantTable.RowOf(tenant)}",
             row => NameOf(row.Text("host"))
         );
 
@@ -129,7 +129,7 @@ internal sealed class SecretTable(SqlDatabase database)
     public Task<IReadOnlyList<SecretDescription>> ListAsync(string tenant) =>
         database.QueryAsync(
             $"""
-            SELECT name, host, placement, updated_at FROM iridium_secret WHERE tenant = {TenantTable.IdOf(
+            SELECT name, host, placement, updated_at FROM iridium_secret WHERE tenant = {TenantTable.RowOf(
                 tenant
             )} ORDER BY name
             """,
@@ -145,7 +145,7 @@ internal sealed class SecretTable(SqlDatabase database)
 
     public async Task<bool> DeleteAsync(string tenant, string name)
     {
-        SqlText delete = $"DELETE FROM iridium_secret WHERE tenant = {TenantTable.IdOf(tenant)} AND name = {name}";
+        SqlText delete = $"DELETE FROM iridium_secret WHERE tenant = {TenantTable.RowOf(tenant)} AND name = {name}";
         return await database.DeleteAsync(delete).ConfigureAwait(false) > 0;
     }
 
@@ -214,7 +214,7 @@ internal sealed class SecretTable(SqlDatabase database)
         transaction.Add(
             $"""
             UPDATE {table} SET key_id = {rotated.KeyId}, ciphertext = {rotated.Ciphertext}
-            WHERE tenant = {TenantTable.IdOf(old.Tenant)} AND name = {old.Name} AND ciphertext = {old.Ciphertext}
+            WHERE tenant = {TenantTable.RowOf(old.Tenant)} AND name = {old.Name} AND ciphertext = {old.Ciphertext}
             """
         );
 

@@ -22,8 +22,15 @@ internal sealed record TenantChange
 /// <summary>Tenants, with their settings and usage.</summary>
 internal sealed class TenantTable(SqlDatabase database)
 {
-    /// <summary>Returns an expression for the id of a tenant.</summary>
-    public static SqlText IdOf(string? name) => $"(SELECT id FROM iridium_tenant WHERE name = {name})";
+    /// <summary>
+    /// Returns an expression for the id of a tenant. It is null during an import, which hides the rows that have
+    /// arrived so far from every query that begins with the tenant's name.
+    /// </summary>
+    public static SqlText IdOf(string? name) =>
+        $"(SELECT id FROM iridium_tenant WHERE name = {name} AND NOT is_importing)";
+
+    /// <summary>Like <see cref="IdOf"/>, but also during an import, in which the tenant keeps its settings.</summary>
+    public static SqlText RowOf(string? name) => $"(SELECT id FROM iridium_tenant WHERE name = {name})";
 
     private static readonly SqlText OfTenant = $"FROM iridium_usage u WHERE u.tenant = iridium_tenant.id";
 
@@ -61,7 +68,7 @@ internal sealed class TenantTable(SqlDatabase database)
         """;
 
     public Task<TenantDescription?> FindAsync(string tenant) =>
-        database.FindAsync($"{Select} WHERE name = {tenant}", Read);
+        database.FindAsync($"{Select} WHERE name = {tenant} AND NOT is_provisional", Read);
 
     /// <summary>Also reads the deployments that are not active, in the same statement.</summary>
     public async Task<(TenantDescription?, Dictionary<string, DeploymentState>)> FindWithStatesAsync(string tenant)
@@ -80,7 +87,10 @@ internal sealed class TenantTable(SqlDatabase database)
 
     public Task<IReadOnlyList<TenantDescription>> ListAsync(string? after, int limit) =>
         database.QueryAsync(
-            $"{Select} WHERE name > {after ?? ""} AND deleted_by IS NULL ORDER BY name LIMIT {limit}",
+            $"""
+            {Select} WHERE name > {after ?? ""} AND deleted_by IS NULL AND NOT is_provisional
+            ORDER BY name LIMIT {limit}
+            """,
             Read
         );
 
@@ -96,8 +106,14 @@ internal sealed class TenantTable(SqlDatabase database)
     /// <summary>
     /// Locks a tenant's row, which serializes the changes to its limits and deployments. Commits do not take the lock.
     /// </summary>
-    /// <returns>The tenant's id; null if there is no such tenant.</returns>
+    /// <returns>The tenant's id; null if there is no such tenant, or if it is being imported.</returns>
     public static ValueTask<long?> LockAsync(SqlTransaction transaction, string tenant) =>
+        transaction.FindAsync<long?>(
+            $"SELECT id FROM iridium_tenant WHERE name = {tenant} AND NOT is_importing {Db.Lock}"
+        );
+
+    /// <summary>Like <see cref="LockAsync"/>, but also during an import.</summary>
+    public static ValueTask<long?> LockRowAsync(SqlTransaction transaction, string tenant) =>
         transaction.FindAsync<long?>($"SELECT id FROM iridium_tenant WHERE name = {tenant} {Db.Lock}");
 
     /// <summary>Like <see cref="LockAsync"/>, without a round trip.</summary>

@@ -34,7 +34,7 @@ internal sealed class WebhookTable(SqlDatabase database)
         long? maxBytes
     )
     {
-        SqlText exists = $"SELECT 1 FROM iridium_webhook WHERE tenant = {TenantTable.IdOf(tenant)} AND name = {name}";
+        SqlText exists = $"SELECT 1 FROM iridium_webhook WHERE tenant = {TenantTable.RowOf(tenant)} AND name = {name}";
         // A key that has leaked must be replaceable even when the tenant is over its limit.
         if (!await database.FindAsync<bool>(exists).ConfigureAwait(false))
             await database.Storage.RequireRoomAsync(tenant, RowBytes, maxBytes, "The webhook").ConfigureAwait(false);
@@ -75,7 +75,7 @@ internal sealed class WebhookTable(SqlDatabase database)
     public Task<bool> DeleteAsync(string tenant, string name) =>
         database.DeleteAsync(async transaction =>
         {
-            long? id = await TenantTable.LockAsync(transaction, tenant).ConfigureAwait(false);
+            long? id = await TenantTable.LockRowAsync(transaction, tenant).ConfigureAwait(false);
             SqlText delete = $"DELETE FROM iridium_webhook WHERE tenant = {id} AND name = {name}";
             if (await transaction.ExecuteAsync(delete).ConfigureAwait(false) == 0)
                 return false;

@@ -31,26 +31,21 @@ internal sealed record PortableRun(
 
 internal sealed record ExportedRun(long Number, PortableRun Run);
 
-/// <summary>Reads a tenant's log for an archive, or the part of it that concerns one deployment or program.</summary>
-internal sealed class EventExport(SqlDatabase database, string tenant, string? deployment, string? program)
+/// <summary>Reads a tenant's log for an archive.</summary>
+/// <param name="program">The only program whose runs are read; null for all.</param>
+internal sealed class EventExport(SqlDatabase database, string tenant, string? program)
 {
     /// <summary>With <see cref="InboxTable.MaxSmallBytes"/>, a page has about three megabytes at most.</summary>
     public const int Page = 200;
 
     private SqlText Owner => TenantTable.IdOf(tenant);
 
-    public Task<IReadOnlyList<ExportedEvent>> ListEventsAsync(ExportedEvent? after)
-    {
-        SqlText hasRun = $"""
-            AND EXISTS (SELECT 1 FROM iridium_run r {Db.Index("iridium_run_event")}
-                WHERE r.tenant = e.tenant AND r.event = e.number {InScope($"r.program")})
-            """;
-        return database.QueryAsync(
+    public Task<IReadOnlyList<ExportedEvent>> ListEventsAsync(ExportedEvent? after) =>
+        database.QueryAsync(
             $"""
             SELECT number, id_hash, source_hash, content_hash, webhook, published_at, data IS NOT NULL AS has_data,
                 CASE WHEN length(data) <= {InboxTable.MaxSmallBytes} THEN data END AS small
             FROM iridium_event e WHERE tenant = {Owner} AND number > {after?.Number ?? 0}
-                AND {ImportTable.IsPublished("e")} {SqlText.If((deployment ?? program) is not null, hasRun)}
             ORDER BY number LIMIT {Page}
             """,
             row => new ExportedEvent(
@@ -62,7 +57,6 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? d
                 row.BytesOrNull("small")
             )
         );
-    }
 
     /// <returns>Null if the event has been removed meanwhile.</returns>
     public Task<byte[]?> FindDataAsync(long number) =>
@@ -74,8 +68,8 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? d
             $"""
             SELECT r.*, e.id_hash, e.source_hash, e.content_hash FROM iridium_run r CROSS JOIN iridium_event e
             WHERE r.tenant = {Owner} AND r.number > {after?.Number ?? 0} AND r.status <> 'queued'
-                AND e.tenant = r.tenant AND e.number = r.event AND {ImportTable.IsPublished("r")}
-                {InScope($"r.program")}
+                AND e.tenant = r.tenant AND e.number = r.event
+                {SqlText.If(program is not null, $"AND r.program = {program}")}
             ORDER BY r.number LIMIT {Page}
             """,
             row => new ExportedRun(
@@ -101,7 +95,7 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? d
             $"""
             SELECT n.target, {InboxTable.Columns(InboxTable.MaxSmallBytes)}
             FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
-            WHERE tenant = {Owner} AND kind = 'event' AND {ImportTable.IsPublished("n")} {InScope($"n.target")}
+            WHERE tenant = {Owner} AND kind = 'event'
                 AND (target, kind, position, number)
                     > ({after?.Target.Name ?? ""}, 'event', {after?.Position ?? 0}, {after?.Number ?? 0})
             ORDER BY target, kind, position, number LIMIT {Page}
@@ -117,10 +111,4 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? d
             """,
             row => (row.Long("total"), row.LongOrNull("latest"))
         );
-
-    private SqlText InScope(SqlText target) =>
-        $"""
-            {SqlText.If(deployment is not null, $"AND deployment = {deployment}")}
-            {SqlText.If(program is not null, $"AND {target} = {program}")}
-            """;
 }

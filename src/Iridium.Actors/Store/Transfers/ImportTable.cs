@@ -3,8 +3,9 @@ using Iridium.Actors.Store.Sql;
 namespace Iridium.Actors.Store;
 
 /// <summary>
-/// The imports that have not been published, at most one for each tenant. An import that is no longer renewed has lost
-/// its node, and is abandoned: it can never be published, and its rows are removed.
+/// The imports that are not complete, at most one for each tenant. Such a tenant had no deployments, programs or events
+/// before, and gets none from anyone else. An import that is no longer renewed has lost its node, and is abandoned: it
+/// can never be published, and all those rows of its tenant are removed.
 /// </summary>
 internal sealed class ImportTable(SqlDatabase database)
 {
@@ -26,16 +27,17 @@ internal sealed class ImportTable(SqlDatabase database)
     private static readonly SqlText HasExpired =
         $"(reason = 'abandoned' OR (reason = 'staging' AND renewed_at < {Db.NowPlus(-Expiry)}))";
 
-    /// <summary>Returns a condition that is false for the staged rows of a table.</summary>
-    public static SqlText IsPublished(string table)
+    /// <summary>Fails a change to a tenant that the transaction has locked, if that is being imported.</summary>
+    /// <exception cref="ProgramSuspendedException">The tenant is being imported.</exception>
+    public static async ValueTask RequireNoneAsync(SqlTransaction transaction, string tenant)
     {
-        SqlText import = $"{SqlText.Raw(table)}.imported_by";
-        return $"({import} IS NULL OR NOT EXISTS (SELECT 1 FROM iridium_pause i WHERE i.id = {import} AND {IsOpen}))";
+        if (await transaction.FindAsync<bool>($"SELECT is_importing FROM iridium_tenant WHERE name = {tenant}"))
+            throw new ProgramSuspendedException($"Tenant {tenant} is being imported. Repeat this when that has ended.");
     }
 
     /// <summary>Registers an import. It waits for an earlier one of the tenant until that would have expired.</summary>
     /// <returns>The tenant's id.</returns>
-    /// <exception cref="ProgramRejectedException">Another import into the tenant is still running.</exception>
+    /// <exception cref="ProgramRejectedException">The tenant exists, or another import of it is running.</exception>
     public async Task<long> BeginAsync(long id, string tenant, CancellationToken cancellationToken)
     {
         for (TimeSpan waited = TimeSpan.Zero; waited < Expiry + RenewInterval; waited += PollInterval)
@@ -48,7 +50,7 @@ internal sealed class ImportTable(SqlDatabase database)
             await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
         }
         throw new ProgramRejectedException(
-            $"Another import into the tenant {tenant} is running. Nothing was imported. Import again when it has ended."
+            $"Another import of the tenant {tenant} is running. Nothing was imported. Import again when it has ended."
         );
     }
 
@@ -58,16 +60,17 @@ internal sealed class ImportTable(SqlDatabase database)
     /// <summary>An import holds its blobs until its rows refer to them.</summary>
     public static BlobOwner OwnerOf(string tenant, long id) => new(tenant, $"{id}", BlobOwnerKind.Import);
 
-    /// <summary>Makes an import's rows visible. They stay paused.</summary>
+    /// <summary>Makes an imported tenant visible. It stays paused.</summary>
     public static void Publish(SqlTransaction transaction, long id, long tenant)
     {
+        transaction.Add(PauseTable.DeleteTransfers(tenant));
         transaction.Add($"UPDATE iridium_pause SET reason = 'import' WHERE id = {id}");
         Release(transaction, id, tenant);
     }
 
     private static void Release(SqlTransaction transaction, long id, long tenant)
     {
-        transaction.Add($"UPDATE iridium_tenant SET is_provisional = FALSE WHERE id = {tenant}");
+        transaction.Add($"UPDATE iridium_tenant SET is_importing = FALSE, is_provisional = FALSE WHERE id = {tenant}");
         BlobTable.ReleaseOwner(transaction, tenant, BlobOwnerKind.Import, $"{id}");
     }
 
@@ -116,12 +119,36 @@ internal sealed class ImportTable(SqlDatabase database)
             ON CONFLICT (name) DO UPDATE SET is_provisional = iridium_tenant.is_provisional RETURNING id
             """;
         long locked = await transaction.FindAsync<long>(upsert);
-        SqlText insert = $"""
+        // This waits for the creations in flight, so the next statements see their programs.
+        TenantTable.ExcludeCreations(transaction, locked);
+        SqlText claim = $"UPDATE iridium_tenant SET is_importing = TRUE WHERE id = {locked} AND NOT is_importing";
+        if (await transaction.ExecuteAsync(claim) == 0)
+            return null;
+        await RequireEmptyAsync(transaction, locked, tenant);
+        transaction.Add(
+            $"""
             INSERT INTO iridium_pause (tenant, id, scope, reason, renewed_at)
-            SELECT {locked}, {id}, 'import', 'staging', {Db.Now}
-            WHERE NOT EXISTS (SELECT 1 FROM iridium_pause WHERE tenant = {locked} AND {IsOpen})
-            """;
-        return await transaction.ExecuteAsync(insert) > 0 ? locked : null;
+            VALUES ({locked}, {id}, 'tenant', 'staging', {Db.Now})
+            """
+        );
+        // The archive can bring a deleted parent back with its children, and those are not its tombstone's.
+        transaction.Add($"UPDATE iridium_tombstone SET sender = NULL WHERE tenant = {locked}");
+        // Publishers then drop the subscribers that they have cached, and find the pause.
+        Revisions.Advance(transaction, tenant);
+        return locked;
+    }
+
+    private static async ValueTask RequireEmptyAsync(SqlTransaction transaction, long id, string tenant)
+    {
+        foreach (string kind in (string[])["deployment", "program", "event"])
+        {
+            SqlText any = $"SELECT 1 FROM {SqlText.Raw($"iridium_{kind}")} WHERE tenant = {id} LIMIT 1";
+            if (await transaction.FindAsync<bool>(any))
+                throw new ProgramRejectedException(
+                    $"The tenant {tenant} exists already, and has {kind}s. Nothing was imported. Import the archive "
+                        + $"under another name, or run `iridium tenants delete {tenant}` first."
+                );
+        }
     }
 
     /// <summary>Removes the tenant that a failed import has added, unless a script has used it meanwhile.</summary>
@@ -168,7 +195,7 @@ internal sealed class ImportTable(SqlDatabase database)
             );
             if (tenants is not [long tenant])
                 return false;
-            if (await RemoveRowsAsync(transaction, id, tenant))
+            if (await RemoveRowsAsync(transaction, tenant))
                 return true;
             bool isProvisional = await transaction.FindAsync<bool>(
                 $"SELECT is_provisional FROM iridium_tenant WHERE id = {tenant}"
@@ -181,33 +208,27 @@ internal sealed class ImportTable(SqlDatabase database)
         });
 
     /// <returns>Whether there were any.</returns>
-    private static async ValueTask<bool> RemoveRowsAsync(SqlTransaction transaction, long id, long tenant)
+    private static async ValueTask<bool> RemoveRowsAsync(SqlTransaction transaction, long tenant)
     {
-        EventImport.Undo(transaction, tenant, id);
         string[] tables = ["iridium_inbox", "iridium_run", "iridium_event"];
         SqlStatement[] pages =
         [
-            .. tables.Select(table =>
-                transaction.Add(Db.DeletePage(table, $"tenant = {tenant} AND imported_by = {id}", PageSize))
-            ),
+            .. tables.Select(table => transaction.Add(Db.DeletePage(table, $"tenant = {tenant}", PageSize))),
         ];
         List<long> programs = await transaction.QueryAsync<long>(
-            $"SELECT p.instance {PauseTable.ProgramsOf($"{tenant}", $"{id}")} LIMIT {PageSize}"
+            $"SELECT instance FROM iridium_program WHERE tenant = {tenant} LIMIT {PageSize}"
         );
         if (programs.Count > 0)
         {
-            Deletions.Delete(transaction, await CatalogTable.LockAsync(transaction, programs));
+            // A logged deletion would make the next attempt reject the requests that its programs have yet to repeat.
+            Deletions.RemoveRows(transaction, await CatalogTable.LockAsync(transaction, programs));
             return true;
         }
         List<string> deployments = await transaction.QueryAsync<string>(
-            $"SELECT name FROM iridium_deployment WHERE tenant = {tenant} AND imported_by = {id} LIMIT {PageSize}"
+            $"SELECT name FROM iridium_deployment WHERE tenant = {tenant} LIMIT {PageSize}"
         );
         foreach (string name in deployments.Distinct())
-        {
-            SqlText isStaged = $"tenant = {tenant} AND name = {name} AND imported_by = {id}";
-            BlobTable.DeleteReferences(transaction, "iridium_deployment", isStaged);
-            OriginTable.DeleteUnused(transaction, tenant, name);
-        }
+            DeploymentTable.Delete(transaction, tenant, name);
         return pages.Sum(page => page.Changes) + deployments.Count > 0;
     }
 }

@@ -88,8 +88,8 @@ internal sealed class ProgramDamage(ProgramRows rows, List<ResultRow> corruptRes
     private string AdviseOnState()
     {
         string fromBackup =
-            $"Delete it, and import it from a backup: `iridium export FILE --store BACKUP --tenant {_id.Tenant} "
-            + $"--program {_id}`.";
+            $"To see its state in a backup, run `iridium export FILE --store BACKUP --tenant {_id.Tenant}`, and "
+            + "import that under another name.";
         return _history.RecoverableSequence == 0
             ? $"Nothing is left to restore it from. {fromBackup}"
             : $"`iridium restore {_id} --to {_history.RecoverableSequence} --tenant {_id.Tenant}` returns it to "

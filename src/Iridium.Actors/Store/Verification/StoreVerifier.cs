@@ -74,7 +74,7 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
         database.QueryAsync<CatalogEntry>(
             $"""
             SELECT p.instance, p.name,
-                CASE WHEN o.deleted_by IS NULL AND {ImportTable.IsPublished("p")} THEN 1 ELSE 0 END AS is_visible,
+                CASE WHEN o.deleted_by IS NULL THEN 1 ELSE 0 END AS is_visible,
                     CASE WHEN o.id IS NULL THEN 'The row that names its code is missing.'
                     WHEN SUBSTR(p.name || '/', 1, LENGTH(o.deployment) + 1) = o.deployment || '/'
                         AND NOT EXISTS (SELECT 1 FROM iridium_deployment d
@@ -239,7 +239,7 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
             tenant,
             name,
             problem,
-            "Copy the row from a backup, or import the program from a backup under another tenant."
+            "Copy the row from a backup, or import the tenant from a backup under another name."
         );
 
     private static StoreFinding DamagedCode(string tenant, string deployment, long version, string problem) =>

@@ -39,7 +39,7 @@ public sealed class ArchiveRouteTests(SecuredApplication app) : IClassFixture<Se
     {
         var tenants = new IridiumTenants(app.Client.Context);
         await tenants.SetLimitsAsync("leaving", new TenantLimits { MaxPrograms = 77 });
-        (await app.SendAsync("POST /export?move=true&deployment=cart", null, app.Admin)).Is(400);
+        (await app.SendAsync("POST /export?move=true&program=cart/ada", null, app.Admin)).Is(400);
         var archive = new MemoryStream();
         await app.Client.ForTenant("leaving").ExportAsync(archive, new ExportOptions { Move = true });
 
@@ -60,11 +60,11 @@ public sealed class ArchiveRouteTests(SecuredApplication app) : IClassFixture<Se
     {
         await app.Client.GetProgram("cart", "ada").CallAsync<int>("add", ["tea"]);
         string bound = await app.CreateTokenAsync(IridiumRoles.Admin, "acme");
-        (await app.SendAsync("POST /export?deployment=cart", null, bound)).Is(404);
-        (await app.SendAsync("POST /export?deployment=cart&program=cart/ada", null, app.Admin)).Is(400);
+        (await app.SendAsync("POST /export?program=cart/ada", null, bound)).Is(404);
+        (await app.SendAsync("POST /export?deployment=cart", null, app.Admin)).Is(400);
         Assert.EndsWith("invalid-archive", (await app.SendAsync("POST /import", "{}", bound)).Is(400)["type"]);
 
-        using HttpRequestMessage export = app.Request("POST /export?program=cart/ada", null, app.Admin);
+        using HttpRequestMessage export = app.Request("POST /export", null, app.Admin);
         using HttpResponseMessage archive = await app.Http.SendAsync(export);
         using HttpRequestMessage import = app.Request("POST /import", null, bound);
         import.Content = archive.Content;
@@ -73,16 +73,13 @@ public sealed class ArchiveRouteTests(SecuredApplication app) : IClassFixture<Se
         Assert.Equal("acme", imported["tenant"]);
         Reply suspended = await app.SendAsync("POST /call/cart/ada/add", """["tea"]""", bound);
         Assert.EndsWith("program-suspended", suspended.Is(409)["type"]);
-        (await app.SendAsync($"POST /resume?import={imported["id"]}", null, app.Admin)).Is(404);
-        Assert.Equal(
-            "1",
-            (await app.SendAsync($"POST /resume?import={imported["id"]}", null, bound)).Is(200)["programs"]
-        );
+        (await app.SendAsync("POST /resume?deployment=cart", null, bound)).Is(400);
+        Assert.Equal("1", (await app.SendAsync("POST /resume", null, bound)).Is(200)["programs"]);
         Assert.Equal("2", (await app.SendAsync("POST /call/cart/ada/add", """["tea"]""", bound)).Is(200).Text);
         Assert.Equal("0", (await app.SendAsync("POST /store/verify", null, app.Admin)).Is(200)["unrepaired"]);
-        Assert.Contains(app.Audit, entry => entry.Contains("/export?program=cart/ada -> export cart/ada: 1 programs"));
+        Assert.Contains(app.Audit, entry => entry.Contains("/export -> export the tenant: 1 programs"));
         Assert.Contains(app.Audit, entry =>
-            entry.Contains($"tenant acme: POST /iridium/import -> import an archive: import {imported["id"]}")
+            entry.Contains("tenant acme: POST /iridium/import -> import an archive: 1 programs")
         );
     }
 }
