@@ -36,6 +36,7 @@ internal sealed class HostCallRunner(
 
     private readonly Dictionary<long, int> _callBytes = [];
     private readonly CancellationTokenSource _stopped = new();
+    private readonly RequestOwner _owner = new();
     private readonly Dictionary<long, PendingRequest> _messages = [];
     private readonly Dictionary<long, PendingRequest> _denied = [];
     private readonly HashSet<long> _abandoned = [];
@@ -132,7 +133,7 @@ internal sealed class HostCallRunner(
         Hold(SizeOf(invoke));
         var request = new PendingRequest(new ProgramId(Id.Tenant, send.Program), invoke)
         {
-            Owner = this,
+            Owner = _owner,
             Sender = activation.Record.Sender,
             Number = send.Number,
             Acknowledged = send.Acknowledged,

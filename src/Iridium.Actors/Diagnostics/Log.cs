@@ -134,6 +134,12 @@ internal static partial class Log
     [LoggerMessage(22, LogLevel.Error, "This node stops, because {Reason}. Restart it to rejoin its cluster")]
     public static partial void Removed(this ILogger logger, string reason);
 
+    [LoggerMessage(27, LogLevel.Error, "This node stops, because its actor '{Actor}' has failed. Restart the node")]
+    public static partial void ActorStopsNode(this ILogger logger, Exception exception, string actor);
+
+    [LoggerMessage(28, LogLevel.Error, "The actor '{Actor}' has failed, and is restarted")]
+    public static partial void ActorRestarts(this ILogger logger, Exception exception, string actor);
+
     [LoggerMessage(25, LogLevel.Warning, "Node {Node} is removed from the cluster, because {Reason}")]
     public static partial void NodeRemoved(this ILogger logger, string node, string reason);
 

@@ -75,6 +75,9 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
 
     long IInboxHost.Generation => _parts.Session.Store?.Database.Generation ?? 0;
 
+    /// <remarks>A predecessor may have left rows that are older than the window of the next poll.</remarks>
+    protected override void PreStart() => _parts.Delivery.SweepNext();
+
     void IInboxHost.Read(InboxQueue queue, long from, bool isLarge) =>
         RunWithPermit(queue.Target.Tenant, new Aborted(queue), async store =>
         {

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Pattern;
 using Iridium.Actors.Activations;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Events;
@@ -14,11 +15,22 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Iridium.Actors.Hosting;
 
+/// <summary>Why the actor system shuts down after a failure that no restart can repair.</summary>
+internal sealed class ActorFailedReason : CoordinatedShutdown.Reason
+{
+    /// <summary><c>EX_SOFTWARE</c> of sysexits.h, like the tool's code for an internal error.</summary>
+    public override int ExitCode => 70;
+}
+
 /// <summary>
 /// <c>/user/iridium</c>: creates and supervises a node's actors, and forwards Hello. It is on the path of no request.
 /// </summary>
 internal sealed class GuardianActor : ReceiveActor
 {
+    /// <summary>The pause before a failed actor is replaced. It doubles while the replacements fail at once.</summary>
+    private static readonly TimeSpan MinBackoff = TimeSpan.FromMilliseconds(100),
+        MaxBackoff = TimeSpan.FromSeconds(5);
+
     private readonly NodeServices _node;
     private readonly IServiceProvider _parts;
     private readonly ClientContext _clients;
@@ -33,16 +45,20 @@ internal sealed class GuardianActor : ReceiveActor
     }
 
     /// <remarks>
-    /// Restarting a child would drop the programs or requests of every tenant because of one message, so it resumes.
+    /// A transmitter restarts in place, because its callers wait for the requests in its mailbox. The other children
+    /// that can fail hold the node's membership, its lease and its activations, which must not be forgotten while other
+    /// nodes count on them.
     /// </remarks>
     protected override SupervisorStrategy SupervisorStrategy() =>
-        new OneForOneStrategy(failure =>
+        Supervise(failure =>
         {
-            if (failure is ActorInitializationException)
+            if (failure is ActorInitializationException || !_node.Transmitter.Actors.Contains(Sender))
+            {
+                StopNode(Sender, failure);
                 return Directive.Stop;
-            // Akka.NET logs a resumption only as a warning without the stack trace, but the cause is always a bug.
-            _node.Logger.OperationFailed(failure, "Handling a message in one of the node's actors");
-            return Directive.Resume;
+            }
+            _node.Logger.ActorRestarts(failure, Sender.Path.Name);
+            return Directive.Restart;
         });
 
     protected override void PreStart()
@@ -53,22 +69,59 @@ internal sealed class GuardianActor : ReceiveActor
         node.Transmitter.Start(Context, routes, node.Membership);
         routes.LocalNode = Context.ActorOf(NodeProps(node), Routes.NodeActorName);
         node.Session.Start(Context, _parts.GetRequiredService<IClusterNetwork>(), routes.LocalNode, node.Clock);
-        routes.LocalRateLimits = Context.ActorOf(RateLimitProps(node), "rate-limits");
+        routes.LocalRateLimits = StartWithBackoff(RateLimitProps(node), "rate-limits");
         if (node.Membership.HasClustering)
-            Context.ActorOf(Props.Create(() => new LargeBodyActor()), LargeBodies.ActorName);
+            StartWithBackoff(Props.Create(() => new LargeBodyActor()), LargeBodies.ActorName);
         if (node.Session.IsConfigured)
         {
             var relay = ActivatorUtilities.CreateInstance<RelayActor.Parts>(_parts);
-            routes.Relay = Context.ActorOf(Props.Create(() => new RelayActor(relay)), "relay");
+            routes.Relay = StartWithBackoff(Props.Create(() => new RelayActor(relay)), "relay");
             var inbox = ActivatorUtilities.CreateInstance<InboxActor.Parts>(_parts);
-            node.Inbox.Actor = Context.ActorOf(Props.Create(() => new InboxActor(inbox)), "inbox");
-            Context.ActorOf(SchedulerProps(node), "scheduler");
-            routes.LocalJobs = Context.ActorOf(JobProps(node, _clients), "jobs");
+            node.Inbox.Actor = StartWithBackoff(Props.Create(() => new InboxActor(inbox)), "inbox");
+            StartWithBackoff(SchedulerProps(node), "scheduler");
+            routes.LocalJobs = StartWithBackoff(JobProps(node, _clients), "jobs");
         }
         _clients.Node.Set(node);
     }
 
     protected override void PostStop() => _node.HasStopped = true;
+
+    protected override void PostRestart(Exception reason) => StopNode(Self, reason);
+
+    /// <remarks>Each decider logs the failure together with its consequence.</remarks>
+    private static OneForOneStrategy Supervise(Func<Exception, Directive> decider) =>
+        new(maxNrOfRetries: -1, withinTimeMilliseconds: -1, decider, loggingEnabled: false);
+
+    /// <summary>Starts an actor whose messages may be lost, because they are repeated or also in the store.</summary>
+    /// <remarks>
+    /// After a failure it is replaced by an actor with a new reference. A restart in place would receive the outcomes
+    /// of its predecessor's operations, and could take the answer to one event for that to the next.
+    /// </remarks>
+    private IActorRef StartWithBackoff(Props props, string name)
+    {
+        BackoffOptions options = Backoff
+            .OnStop(props, name, MinBackoff, MaxBackoff, randomFactor: 0, maxNrOfRetries: -1)
+            .WithSupervisorStrategy(
+                Supervise(failure =>
+                {
+                    _node.Logger.ActorRestarts(failure, name);
+                    return Directive.Stop;
+                })
+            );
+        return Context.ActorOf(BackoffSupervisor.Props(options), name);
+    }
+
+    /// <summary>
+    /// Stops all actors without a commit, and then the actor system. The other nodes treat that as a crash, so a
+    /// program that keeps causing it is quarantined.
+    /// </summary>
+    private void StopNode(IActorRef failed, Exception failure)
+    {
+        _node.Logger.ActorStopsNode(failure, failed.Path.Name);
+        _node.HasStopped = true;
+        Context.Stop(Self);
+        _ = CoordinatedShutdown.Get(Context.System).Run(new ActorFailedReason());
+    }
 
     private Props NodeProps(NodeServices node)
     {

@@ -259,7 +259,8 @@ internal sealed class NodeFactory(ClientContext clients, ILogger logger, IServic
         var vacated = new Lazy<Task<Akka.Done>>(async () =>
         {
             await clients.Node.Started.ConfigureAwait(false);
-            await VacateAsync(node).ConfigureAwait(false);
+            if (!node.HasStopped)
+                await VacateAsync(node).ConfigureAwait(false);
             if (isDowningProvider)
                 DownSelfIfBlocked(system);
             return Akka.Done.Instance;

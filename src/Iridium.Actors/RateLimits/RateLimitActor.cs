@@ -106,8 +106,9 @@ internal sealed class RateLimitActor : ReceiveActor, IWithTimers, IRateLimitHost
         // The calls that waited for a predecessor should not wait for a tick too.
         if (_machine is { IsOpen: true } && _surveyAt == 0)
             OnTick();
+        // The probe knows this actor by the reference of its backoff supervisor.
         if (_rest.Probe is not null)
-            _rest.Report(Self, FindWork(), next);
+            _rest.Report(Context.Parent, FindWork(), next);
         return isHandled;
     }
 

@@ -3,6 +3,16 @@ using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Routing;
 
+/// <summary>Stands for an activation that numbers its own requests.</summary>
+internal sealed class RequestOwner
+{
+    /// <summary>
+    /// Whether a transmitter has lost one of them. No later one may be transmitted: it would overtake the lost one,
+    /// which the recipient would then take for a duplicate when the next activation repeats it.
+    /// </summary>
+    public bool HasLostRequest { get; set; }
+}
+
 /// <summary>
 /// A request from its submission to its final response. After submission only its <see cref="TransmitterMachine"/>
 /// changes it.
@@ -49,7 +59,7 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
     public long SubmittedAt { get; set; }
 
     /// <summary>The activation that numbers the request; null if the node does.</summary>
-    public object? Owner { get; init; }
+    public RequestOwner? Owner { get; init; }
 
     public long Sender { get; set; }
 
@@ -200,6 +210,14 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
     {
         string doubt = Body is Invoke && Attempt > 1 ? $" The call may have been accepted; its id is {CallId}." : "";
         return new Failed(FailureKind.Suspended, $"{char.ToUpperInvariant(busy.Reason[0])}{busy.Reason[1..]}.{doubt}");
+    }
+
+    /// <summary>Fails a request that its transmitter cannot continue. That ends the activation that owns it.</summary>
+    public void Lose()
+    {
+        const string Reason = "This node is shutting down, or has had an error. The outcome of the request is unknown.";
+        Owner?.HasLostRequest = true;
+        Complete(new Failed(FailureKind.NodeUnavailable, Reason));
     }
 
     public void Complete(IResponse response)

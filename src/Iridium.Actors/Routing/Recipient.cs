@@ -6,7 +6,7 @@ namespace Iridium.Actors.Routing;
 internal sealed class Recipient
 {
     private Channel? _ofNode;
-    private Dictionary<object, Channel>? _ofPrograms;
+    private Dictionary<RequestOwner, Channel>? _ofPrograms;
     private HashSet<PendingRequest>? _unordered;
     private int _requests;
 

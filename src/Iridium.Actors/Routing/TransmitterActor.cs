@@ -60,6 +60,12 @@ internal sealed class TransmitterActor : ReceiveActor, IWithTimers, ITransmitter
 
     protected override void PostStop() => _machine.Stop();
 
+    protected override void PreRestart(Exception reason, object message)
+    {
+        (message as PendingRequest)?.Lose();
+        base.PreRestart(reason, message);
+    }
+
     protected override bool AroundReceive(Receive receive, object message)
     {
         bool isHandled = base.AroundReceive(receive, message);

@@ -21,7 +21,7 @@ namespace Iridium.Actors.Routing;
 /// from then on, until any node loses its lease. A standby's requests go to a lease holder, through the store.
 /// </para>
 /// </remarks>
-/// <param name="firstCorrelation">A random number, so that a reply to an earlier process matches no request.</param>
+/// <param name="firstCorrelation">A random number, so that a reply to a predecessor matches no request.</param>
 internal sealed class TransmitterMachine(ITransmitterHost host, long firstCorrelation)
 {
     /// <summary>Routes are pruned above this number, so the cache does not grow with every program called.</summary>
@@ -94,16 +94,20 @@ internal sealed class TransmitterMachine(ITransmitterHost host, long firstCorrel
         Retransmit(waiting);
     }
 
-    /// <summary>The actor has stopped.</summary>
+    /// <summary>The actor has stopped, or restarts.</summary>
     public void Stop()
     {
-        const string Reason = "This node is shutting down. The outcome of the request is unknown.";
         foreach (PendingRequest request in _pending.Values)
-            request.Complete(new Failed(FailureKind.NodeUnavailable, Reason));
+            request.Lose();
     }
 
     public void OnSubmit(PendingRequest request)
     {
+        if (request.Owner is { HasLostRequest: true })
+        {
+            request.Lose();
+            return;
+        }
         if (!_recipients.TryGetValue(request.Program, out Recipient? recipient))
         {
             if (_recipients.Count >= _maxRecipients)
@@ -411,7 +415,6 @@ internal sealed class TransmitterMachine(ITransmitterHost host, long firstCorrel
 
     public void OnTick()
     {
-        // The next tick is scheduled first, so that a violated invariant does not end the retransmissions.
         _isTicking = false;
         if (_pending.Count > 0)
             ScheduleTick();
@@ -569,9 +572,9 @@ internal sealed class TransmitterMachine(ITransmitterHost host, long firstCorrel
         if (!_pending.Remove(request.Correlation))
             return;
         Progress++;
+        request.Complete(response);
         Recipient recipient = request.Recipient!;
         recipient.Remove(request);
-        request.Complete(response);
         if (recipient is { IsIdle: true, Activation: null })
             _recipients.Remove(request.Program);
         else if (request.Channel is { } channel)

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Iridium.Actors.Hosting;
 using Iridium.Node.Options;
 using Microsoft.Extensions.Hosting;
 
@@ -43,6 +44,8 @@ internal sealed class ShutdownResult
             End(ExitCode.Ok, "This node has left its cluster and is stopping.");
         else if (reason is CoordinatedShutdown.ClusterDowningReason)
             End(ExitCode.Removed, "The cluster removed this node, so it is stopping. Restart it to rejoin.");
+        else if (reason is ActorFailedReason)
+            End(ExitCode.Internal, "An internal error has stopped this node. Its log has the details.");
         else
             End(ExitCode.Removed, "This node's actor system has terminated. See its log.");
     }

@@ -111,13 +111,8 @@ internal sealed class StoreActor : ReceiveActor, IWithTimers, ILeaseHost
 
     protected override void PostStop() => _parts.Session.NoteActorStopped();
 
-    /// <remarks>A restart would forget the child's observations, so it resumes as the guardian's children do.</remarks>
-    protected override SupervisorStrategy SupervisorStrategy() =>
-        new OneForOneStrategy(failure =>
-        {
-            _parts.Options.Logger.OperationFailed(failure, "Watching the other nodes");
-            return Directive.Resume;
-        });
+    /// <remarks>A restart of the child would receive the outcomes of its predecessor's probes and verdicts.</remarks>
+    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate);
 
     private static void Apply(Command command, Action input)
     {
