@@ -6,13 +6,6 @@ internal sealed class KeyedSemaphore(int permits)
 {
     private readonly Dictionary<string, (SemaphoreSlim Permits, int Users)> _keys = [];
 
-    /// <summary>Returns how many have a permit, or wait for one.</summary>
-    public int CountOf(string key)
-    {
-        lock (_keys)
-            return _keys.GetValueOrDefault(key).Users;
-    }
-
     /// <summary>Waits for a permit, which the caller must dispose once.</summary>
     public async ValueTask<Permit> TakeAsync(string key, CancellationToken cancellationToken = default)
     {

@@ -30,7 +30,7 @@ internal sealed class ClusterMembership
                     ?? AliasOf(provider.DefaultAddress);
         long id = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) & long.MaxValue | 1;
         _view = new ClusterView(
-            new Peer(new NodeProfile(id, Alias, hostFunctions), provider.DefaultAddress, ActorRefs.Nobody)
+            new Peer(new NodeProfile(id, Alias, hostFunctions), provider.DefaultAddress)
             {
                 Uid = HasClustering ? Akka.Cluster.Cluster.Get(system).SelfUniqueAddress.Uid : 0,
             }
@@ -56,7 +56,6 @@ internal sealed class ClusterMembership
 
     public bool HasClustering { get; }
 
-    /// <summary>The current view. Its <c>Self.Guardian</c> is Nobody until the actor has started.</summary>
     public ClusterView View => _view;
 
     /// <summary>
@@ -125,12 +124,7 @@ internal sealed class ClusterMembership
         Events.SetCondition(reason is null ? null : new StoreUnavailable(reason));
 
     /// <summary>Called by the actor when it starts.</summary>
-    internal void Attach(IActorRef actor, IActorRef guardian)
-    {
-        _actor.TrySetResult(actor);
-        lock (_lock)
-            Publish(WithSelf(_view, _view.Self with { Guardian = guardian }));
-    }
+    internal void Attach(IActorRef actor) => _actor.TrySetResult(actor);
 
     /// <summary>Called by the actor after each change of the cluster.</summary>
     /// <param name="change">Makes the new view from the current one, which has the latest profile.</param>
@@ -183,9 +177,6 @@ internal sealed class ClusterMembership
 /// <summary>Takes the place of the <see cref="MembershipActor"/> in an actor system without clustering.</summary>
 internal sealed class StandaloneMembershipActor : ReceiveActor
 {
-    public StandaloneMembershipActor(ClusterMembership membership)
-    {
-        membership.Attach(Self, Context.Parent);
+    public StandaloneMembershipActor(ClusterMembership membership) =>
         Receive<Hello>(_ => Sender.Tell(new HelloRejected(JoinFailure.NoCluster, membership.Alias)));
-    }
 }

@@ -111,15 +111,8 @@ internal sealed record ClusterView(Peer Self)
 internal sealed record GossipMember(MemberId Id, bool IsReachable, bool IsLeaving = false);
 
 /// <summary>An Iridium node of the cluster, or one that shares its store.</summary>
-/// <param name="Guardian">Its <c>/user/iridium</c> actor.</param>
 /// <param name="IsLeaving">Whether its status is Leaving, Exiting or Down.</param>
-internal sealed record Peer(
-    NodeProfile Profile,
-    Address Address,
-    IActorRef Guardian,
-    bool IsReachable = true,
-    bool IsLeaving = false
-)
+internal sealed record Peer(NodeProfile Profile, Address Address, bool IsReachable = true, bool IsLeaving = false)
 {
     /// <summary>The incarnation of its actor system; 0 without clustering.</summary>
     public long Uid { get; init; }

@@ -12,7 +12,7 @@ namespace Iridium.Actors.Membership;
 internal sealed class MemberTable(UniqueAddress self, string alias, string role)
 {
     private readonly Dictionary<UniqueAddress, Member> _members = [];
-    private readonly Dictionary<UniqueAddress, (NodeProfile Profile, IActorRef Guardian)> _profiles = [];
+    private readonly Dictionary<UniqueAddress, NodeProfile> _profiles = [];
 
     /// <summary>The members that any member cannot reach, as gossip reports. People see this.</summary>
     private readonly HashSet<UniqueAddress> _unreachable = [];
@@ -96,11 +96,11 @@ internal sealed class MemberTable(UniqueAddress self, string alias, string role)
     public bool HasProfile(Member member) => _profiles.ContainsKey(member.UniqueAddress);
 
     /// <returns>Whether the profile is newer than the known one.</returns>
-    public bool SetProfile(Member member, NodeProfile profile, IActorRef guardian)
+    public bool SetProfile(Member member, NodeProfile profile)
     {
-        if (_profiles.TryGetValue(member.UniqueAddress, out var known) && known.Profile.Revision >= profile.Revision)
+        if (_profiles.TryGetValue(member.UniqueAddress, out var known) && known.Revision >= profile.Revision)
             return false;
-        _profiles[member.UniqueAddress] = (profile, guardian);
+        _profiles[member.UniqueAddress] = profile;
         return true;
     }
 
@@ -137,10 +137,10 @@ internal sealed class MemberTable(UniqueAddress self, string alias, string role)
         {
             if (IsSelf(member))
                 return own;
-            (NodeProfile profile, IActorRef guardian) = _profiles[member.UniqueAddress];
+            NodeProfile profile = _profiles[member.UniqueAddress];
             // A downed member is dead or about to stop, even if the failure detector has not noticed.
             bool isReachable = IsHeard(member) && member.Status != MemberStatus.Down;
-            return new Peer(profile, member.Address, guardian, isReachable, KnownMember.IsLeaving(member.Status))
+            return new Peer(profile, member.Address, isReachable, KnownMember.IsLeaving(member.Status))
             {
                 Uid = member.UniqueAddress.Uid,
             };
@@ -171,7 +171,7 @@ internal sealed class MemberTable(UniqueAddress self, string alias, string role)
 
     private string? AliasOf(Member member) =>
         IsSelf(member) ? alias
-        : _profiles.TryGetValue(member.UniqueAddress, out var known) ? known.Profile.Alias
+        : _profiles.TryGetValue(member.UniqueAddress, out var known) ? known.Alias
         : null;
 
     private bool IsSelf(Member member) => member.UniqueAddress.Equals(self);

@@ -73,7 +73,7 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
 
     protected override void PreStart()
     {
-        _membership.Attach(Self, Context.Parent);
+        _membership.Attach(Self);
         _cluster.Subscribe(
             Self,
             ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents,
@@ -136,7 +136,6 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
         _join = null;
     }
 
-    // The guardian is the sender of Hello and HelloAck, so that the other node gets its reference.
     private void OnHello(Hello hello)
     {
         if (hello.Profile is not { } profile)
@@ -166,7 +165,7 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
         if (_members.Find(Sender.Path.Address, uid) is not { } member)
             return null;
         bool isFirst = !_members.HasProfile(member);
-        if (_members.SetProfile(member, profile, Sender))
+        if (_members.SetProfile(member, profile))
             UpdateView();
         if (isFirst)
             Publish(MemberChange.Hello, member);

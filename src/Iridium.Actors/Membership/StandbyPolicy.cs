@@ -33,9 +33,6 @@ internal static class StandbyPolicy
     private static Peer ToPeer(NodeRecord row, bool isReachable)
     {
         var profile = new NodeProfile(row.Id, row.Alias, []) { Level = row.Level, AcceptsNamedPrograms = row.HasLease };
-        return new Peer(profile, Address.AllSystems, ActorRefs.Nobody, isReachable, row.IsStopping)
-        {
-            IsRelayed = true,
-        };
+        return new Peer(profile, Address.AllSystems, isReachable, row.IsStopping) { IsRelayed = true };
     }
 }

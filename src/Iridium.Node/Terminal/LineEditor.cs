@@ -31,7 +31,7 @@ public abstract record LineEvent
     public sealed record Submitted(string Line) : LineEvent;
 
     /// <summary>Ctrl+C: the line was discarded, and the foreground work should stop.</summary>
-    public sealed record Interrupted(string Dropped) : LineEvent;
+    public sealed record Interrupted : LineEvent;
 
     /// <summary>Ctrl+D on an empty line: the input has ended.</summary>
     public sealed record Ended : LineEvent;
@@ -82,7 +82,7 @@ public sealed class LineEditor(Func<string, CompletionWords> complete)
             Key.DeleteToStart => Cut(line, 0, line.Cursor, keep: true),
             Key.DeleteWord => Cut(line, WordBefore(line.Text, line.Cursor), line.Cursor, keep: true),
             Key.PutBack => Insert(line, line.Deleted),
-            Key.Interrupt => (Fresh(line), new LineEvent.Interrupted(line.Text)),
+            Key.Interrupt => (Fresh(line), new LineEvent.Interrupted()),
             Key.EndOfInput => line.Text.Length == 0
                 ? (line, new LineEvent.Ended())
                 : Cut(line, line.Cursor, ElementAfter(line.Text, line.Cursor), keep: false),

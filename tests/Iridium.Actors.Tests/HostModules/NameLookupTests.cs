@@ -78,7 +78,7 @@ public sealed class NameLookupTests : IDisposable
         using var transport = new HttpTransport(new HttpOptions(), network);
         var grants = new GrantCheck("acme", new Grants { HttpHosts = ["api.test:2254", "api.test:80"] }, new Grants());
         var cluster = new ClusterView(
-            new Peer(new NodeProfile(1, "one", []), Address.Parse("akka.tcp://iridium@one.test:2254"), ActorRefs.Nobody)
+            new Peer(new NodeProfile(1, "one", []), Address.Parse("akka.tcp://iridium@one.test:2254"))
         );
 
         var refusal = await Assert.ThrowsAsync<Palladium.HostException>(() => FindAsync("http://api.test:2254"));

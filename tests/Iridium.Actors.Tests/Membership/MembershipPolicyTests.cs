@@ -142,7 +142,7 @@ public sealed class MembershipPolicyTests
     [InlineData("akka://test", 7)]
     public void A_silent_node_at_this_nodes_address_has_ended_only_if_that_has_a_port(string address, int seconds)
     {
-        var view = new ClusterView(new Peer(new NodeProfile(1, "new", []), Address.Parse(address), ActorRefs.Nobody));
+        var view = new ClusterView(new Peer(new NodeProfile(1, "new", []), Address.Parse(address)));
 
         int age = Enumerable
             .Range(0, 10)
@@ -312,15 +312,7 @@ public sealed class MembershipPolicyTests
         };
 
     private Peer PeerOf(long id) =>
-        new(
-            new NodeProfile(id, $"node{id}", []),
-            Row(id).Member.Endpoint!,
-            ActorRefs.Nobody,
-            !_unreachable.Contains(id)
-        )
-        {
-            Uid = id,
-        };
+        new(new NodeProfile(id, $"node{id}", []), Row(id).Member.Endpoint!, !_unreachable.Contains(id)) { Uid = id };
 
     private void Form(int nodes)
     {

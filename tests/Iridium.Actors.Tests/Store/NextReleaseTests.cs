@@ -173,8 +173,7 @@ public sealed class NextReleaseTests : IDisposable
         static Peer NodeOf(long id, int level) =>
             new(
                 new NodeProfile(id, $"node{id}", []) { Level = level, AcceptsNamedPrograms = true },
-                new Address("akka.tcp", "test", "127.0.0.1", (int)id),
-                ActorRefs.Nobody
+                new Address("akka.tcp", "test", "127.0.0.1", (int)id)
             );
     }
 

@@ -18,7 +18,7 @@ public sealed class MembershipSpec : MultiNodeSpec
         await MemberNode.FormAsync(one, two);
         Assert.Equal(["one", "two"], two.View.Nodes.Select(node => node.Profile.Alias));
         Assert.Equal(["host.two"], one.View.Find("two")!.Profile.HostFunctions.ToArray());
-        Assert.Equal(ClusterMembership.GuardianAt(two.Address), one.View.Find("two")!.Guardian.Path);
+        Assert.Equal(two.Address, one.View.Find("two")!.Address);
         Assert.True(one.View is { IsMember: true, IsComplete: true, Members.Length: 2 });
         Assert.Equal(["one", "two"], one.View.Descriptions.Select(member => member.Alias).Order());
 

@@ -66,7 +66,7 @@ public sealed class StalledRetryTests : ISchedulerHost
     void ISchedulerHost.Sweep(bool hasRows) { }
 
     private static Peer NodeOf(long id) =>
-        new(new NodeProfile(id, $"n{id}", []) { AcceptsNamedPrograms = true }, Address.AllSystems, ActorRefs.Nobody);
+        new(new NodeProfile(id, $"n{id}", []) { AcceptsNamedPrograms = true }, Address.AllSystems);
 
     /// <returns>The pages that were tried.</returns>
     private List<long> Run(double seconds, Func<long, bool>? resumes = null)

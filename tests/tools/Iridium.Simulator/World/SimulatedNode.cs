@@ -50,7 +50,7 @@ internal sealed class SimulatedNode : ILogger
         _system.EventStream.Subscribe(new CallbackRef("errors", OnActorError), typeof(Error));
         _provider = BuildServices(life);
         var context = _provider.GetRequiredService<ClientContext>();
-        var self = new Peer(new NodeProfile(Id, alias, SimulatedHost.FunctionNames), Address, ActorRefs.Nobody)
+        var self = new Peer(new NodeProfile(Id, alias, SimulatedHost.FunctionNames), Address)
         {
             Uid = world.AllNodes.Count + 1,
         };
@@ -292,7 +292,7 @@ internal sealed class SimulatedNode : ILogger
     {
         public MemberActor(ClusterMembership membership)
         {
-            membership.Attach(Self, Context.Parent);
+            membership.Attach(Self);
             ReceiveAny(_ => { });
         }
     }
