@@ -7,12 +7,9 @@ using Iridium.Palladium.Library.Modules.Programs;
 
 namespace Iridium.Actors.HostModules;
 
-/// <summary>The node's side of <c>iridium.http</c>. The grants and the secrets are checked for each redirect.</summary>
+/// <summary>The node's side of <c>iridium.http</c>. Each redirect is a call of its own.</summary>
 internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, HttpNetwork network) : IDisposable
 {
-    /// <summary>Ends a redirect loop. CPython's <c>urllib.request</c> has the same limit.</summary>
-    private const int MaxRedirects = 10;
-
     /// <summary>Each secret of a request is read from the store and decrypted.</summary>
     private const int MaxSecrets = 8;
 
@@ -24,23 +21,18 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
 
     public void Dispose() => _transport.Dispose();
 
-    /// <remarks>
-    /// Stored programs pass the arguments by position, so only add parameters at the end. Only those from earlier
-    /// builds set <paramref name="secret"/> and <paramref name="followsRedirects"/>.
-    /// </remarks>
+    /// <remarks>Stored programs pass the arguments by position, so only add parameters at the end.</remarks>
     private async Task<HttpReply> SendAsync(
         string method,
         string url,
         Dictionary<string, string> headers,
         byte[] body,
-        string? secret,
+        string[] secrets,
         double? timeout,
-        bool followsRedirects,
+        double? connectTimeout,
+        HttpRetries? retries,
         HostCallContext context,
-        string[]? secrets = null,
-        HttpRetries? retries = null,
-        double? connectTimeout = null,
-        CancellationToken cancellationToken = default
+        CancellationToken cancellationToken
     )
     {
         if (body.Length > options.MaxBytes)
@@ -60,9 +52,8 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
         {
             long began = network.Time.GetTimestamp();
             var exchange = new Exchange(_transport, _tokens, node, context, deadline, deadline.Token);
-            string[] names = secret is null ? secrets ?? [] : [secret];
             HttpReply response = await exchange
-                .FollowAsync(request, names, followsRedirects)
+                .RunAsync(request, secrets)
                 .WaitAsync(deadline.Token)
                 .ConfigureAwait(false);
             return response with
@@ -86,7 +77,7 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
             new(failure.Message) { Class = failure.Class, Retry = retries?.After(failure) };
     }
 
-    /// <summary>One call of a program: its request, the redirects, and the requests for an access token.</summary>
+    /// <summary>One call of a program: its request, and the requests for an access token.</summary>
     private sealed class Exchange(
         HttpTransport transport,
         OAuthTokens tokens,
@@ -100,28 +91,20 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
         private readonly CallPermits _permits = (CallPermits)context.Permit!;
         private readonly SecretSource _secrets = new(node, context, cancellationToken);
 
-        public async Task<HttpReply> FollowAsync(OutgoingRequest request, string[] names, bool followsRedirects)
+        public async Task<HttpReply> RunAsync(OutgoingRequest request, string[] names)
         {
             List<OpenSecret> secrets = await OpenAsync(names, request.Url).ConfigureAwait(false);
-            for (int redirects = 0; redirects <= MaxRedirects; redirects++)
-            {
-                await _permits.AdmitAsync(request.Url, cancellationToken).ConfigureAwait(false);
-                HttpReply response = await SendAsync(request, secrets).ConfigureAwait(false);
-                await PauseIfAskedAsync(response).ConfigureAwait(false);
-                response = response with { Url = request.Url.AbsoluteUri };
-                if (request.Follow(response) is not { } next)
-                    return response;
-                // A secret stays behind for good, or another host could choose a request that carries it.
-                secrets.RemoveAll(secret => !SecretRules.Follows(secret.Use, request.Url, next.Url));
-                if (!followsRedirects)
-                {
-                    string[] kept = [.. secrets.Select(secret => secret.Name)];
-                    bool isTrusted = request.SharesCredentialsWith(next.Url);
-                    return response with { Redirect = new(next.Method.Method, next.Url.AbsoluteUri, isTrusted, kept) };
-                }
-                request = next;
-            }
-            throw new HostException($"the request was redirected more than {MaxRedirects} times");
+            await _permits.AdmitAsync(request.Url, cancellationToken).ConfigureAwait(false);
+            HttpReply response = await SendAsync(request, secrets).ConfigureAwait(false);
+            await PauseIfAskedAsync(response).ConfigureAwait(false);
+            response = response with { Url = request.Url.AbsoluteUri };
+            if (request.Follow(response) is not var (method, next))
+                return response;
+            // A secret stays behind for good, or another host could choose a request that carries it.
+            secrets.RemoveAll(secret => !SecretRules.Follows(secret.Use, request.Url, next));
+            string[] kept = [.. secrets.Select(secret => secret.Name)];
+            bool isTrusted = request.SharesCredentialsWith(next);
+            return response with { Redirect = new(method.Method, next.AbsoluteUri, isTrusted, kept) };
         }
 
         private async Task<List<OpenSecret>> OpenAsync(string[] names, Uri url)

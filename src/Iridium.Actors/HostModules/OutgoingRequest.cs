@@ -106,8 +106,8 @@ internal sealed class OutgoingRequest(HttpMethod method, Uri url, Headers header
 
     public OutgoingRequest WithDefault(string header, string value) => Has(header) ? this : With(header, value);
 
-    /// <summary>Returns the request that a response asks for; null for none, or for one without TLS.</summary>
-    public OutgoingRequest? Follow(HttpReply response)
+    /// <summary>Returns where a response redirects; null if it does not, or if it would give up TLS.</summary>
+    public (HttpMethod Method, Uri Url)? Follow(HttpReply response)
     {
         int status = response.Status;
         if (status is not (301 or 302 or 303 or 307 or 308) || response.Header("Location") is not { } location)
@@ -116,22 +116,14 @@ internal sealed class OutgoingRequest(HttpMethod method, Uri url, Headers header
             return null;
         if (next.Scheme != Uri.UriSchemeHttps && next.Scheme != url.Scheme)
             return null;
-        Headers kept = SharesCredentialsWith(next)
-            ? headers
-            : headers.RemoveAll(one => Is(one.Name, "Authorization") || Is(one.Name, "Cookie"));
         bool becomesGet = status is 302 or 303 ? method != HttpMethod.Head : status == 301 && method == HttpMethod.Post;
-        return becomesGet
-            ? new OutgoingRequest(HttpMethod.Get, next, kept.RemoveAll(one => DescribesBody(one.Name)), default)
-            : new OutgoingRequest(method, next, kept, body);
+        return (becomesGet ? HttpMethod.Get : method, next);
     }
 
     /// <summary>Whether a redirect stays at this origin, or only moves from port 80 to TLS on port 443.</summary>
     public bool SharesCredentialsWith(Uri next) =>
         next.IdnHost == url.IdnHost
         && ((next.Scheme, next.Port) == (url.Scheme, url.Port) || (next.IsDefaultPort && url.IsDefaultPort));
-
-    private static bool DescribesBody(string header) =>
-        header.StartsWith("Content-", StringComparison.OrdinalIgnoreCase);
 
     /// <remarks>Servers in the tradition of CGI read <c>X_Original_URL</c> as <c>X-Original-URL</c>.</remarks>
     private static bool Is(string header, string other) =>

@@ -151,8 +151,8 @@ class Request(_Message):
         if not all([isinstance(name, str) for name in secrets]):
             raise TypeError("secret= takes the name of a secret, or a list of names")
         names = [_text(name) for name in secrets]
-        return (self.method, _text(self.url), headers, self.content, None, self.timeout, False, names,
-                self._retry_rules(), self._connect_timeout)
+        return (self.method, _text(self.url), headers, self.content, names, self.timeout, self._connect_timeout,
+                self._retry_rules())
 
     def _retry_rules(self):
         if self.retries is None:
