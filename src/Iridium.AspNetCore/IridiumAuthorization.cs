@@ -50,7 +50,7 @@ public static class IridiumAuthorization
     /// The category of the audit log. Rejected requests are warnings, changes are information, and calls are debug
     /// entries.
     /// </summary>
-    public const string AuditCategory = Iridium.Actors.Diagnostics.AuditLog.Category;
+    public const string AuditCategory = Iridium.Actors.Engine.Diagnostics.AuditLog.Category;
 
     /// <summary>Returns the role that a change of a deployment's state needs.</summary>
     internal static IridiumRoles RoleFor(DeploymentState from, DeploymentState to) =>

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using Iridium.Runtime.Confinement;
-using Iridium.Runtime.Programs;
+using Iridium.Runtime.Execution;
 using Iridium.Runtime.Wire;
 using Iridium.Runtime.Workers;
 using Iridium.Vm.Jit;

@@ -3,7 +3,7 @@ using System.Reflection;
 using System.Security.Cryptography;
 using Iridium.Palladium;
 using Iridium.Palladium.Code;
-using Iridium.Runtime.Programs;
+using Iridium.Runtime.Execution;
 using Iridium.Runtime.Protocol;
 using Iridium.Runtime.Wire;
 using Iridium.Runtime.Workers;

@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using Iridium.Actors;
-using Iridium.Actors.Events;
-using Iridium.Actors.Node;
-using Iridium.Actors.Operations;
-using Iridium.Actors.Routing;
-using Iridium.Actors.Store;
+using Iridium.Actors.Client;
+using Iridium.Actors.Engine.Node;
+using Iridium.Actors.Engine.Routing;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Features.Events;
 using Iridium.Runtime.Protocol;
 using Microsoft.Extensions.Time.Testing;
 

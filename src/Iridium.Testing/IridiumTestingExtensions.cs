@@ -1,6 +1,6 @@
 using Iridium.Actors;
+using Iridium.Actors.Client;
 using Iridium.Actors.Hosting;
-using Iridium.Actors.Operations;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Time.Testing;

@@ -10,30 +10,49 @@ namespace Iridium.Actors.Tests;
 [Trait("Category", "Core")]
 public sealed class DependencyTests
 {
-    /// <summary>Each may use only those after it, and the public types at the root.</summary>
-    private static readonly string[] Folders =
-    [
-        "Hosting",
-        "Operations",
-        "HostModules",
-        "Node",
-        "Activations",
-        "Jobs",
-        "RateLimits",
-        "Events",
-        "Tenants",
-        "Workers",
-        "Routing",
-        "Archives",
-        "Store",
-        "Membership",
-        "Protocol",
-        "Diagnostics",
-    ];
-
-    /// <summary>The same for the other packages. A folder can have subfolders by topic.</summary>
+    /// <summary>
+    /// Each folder may use only those after it, and the public types, unless <see cref="UpwardUses"/> lists the pair. A
+    /// folder can have subfolders by topic.
+    /// </summary>
     private static readonly Dictionary<string, string[]> Layers = new()
     {
+        ["Iridium.Actors"] =
+        [
+            "Hosting",
+            "Features/Archives",
+            "Features/Batches",
+            "Features/Recipes",
+            "Features/Backtests",
+            "Features/Contracts",
+            "Features/Retries",
+            "Features/Restores",
+            "Features/Debugger",
+            "Features/Deployments",
+            "Features/Webhooks",
+            "Features/Links",
+            "Features/HttpRequests",
+            "Features/Secrets",
+            "Features/KeyValue",
+            "Features/RateLimits",
+            "Features/PendingCalls",
+            "Features/Failures",
+            "Features/Schedules",
+            "Features/Events",
+            "Features/Runs",
+            "Features/Pauses",
+            "Features/Tokens",
+            "Client",
+            "Engine/Node",
+            "Engine/Activations",
+            "Engine/Jobs",
+            "Engine/Tenants",
+            "Engine/Workers",
+            "Engine/Routing",
+            "Engine/Store",
+            "Engine/Membership",
+            "Engine/Protocol",
+            "Engine/Diagnostics",
+        ],
         ["Iridium.Vm"] = ["Linking", "Values", "Interactive", "Jit", "Execution", "Assembly", "Image", "Isa"],
         ["Iridium.Palladium"] =
         [
@@ -56,11 +75,21 @@ public sealed class DependencyTests
         ["Iridium.Runtime"] =
         [
             "Wire",
-            "Workers",
-            "Prompt",
             "Backtests",
             "Testing",
-            "Programs",
+            "Batches",
+            "Retries",
+            "Debugger",
+            "Restores",
+            "Deployments",
+            "Webhooks",
+            "Events",
+            "Schedules",
+            "Failures",
+            "Runs",
+            "Workers",
+            "Prompt",
+            "Execution",
             "Protocol",
             "Model",
             "Confinement",
@@ -88,6 +117,18 @@ public sealed class DependencyTests
         ],
         ["Iridium.Analyzers"] = [],
     };
+
+    /// <summary>The folders of the runtime that are its engine. Its other folders are features.</summary>
+    private static readonly string[] RuntimeEngine =
+    [
+        "Wire",
+        "Workers",
+        "Prompt",
+        "Execution",
+        "Protocol",
+        "Model",
+        "Confinement",
+    ];
 
     /// <summary>What each package may reference, directly or not.</summary>
     private static readonly Dictionary<string, string[]> Packages = new()
@@ -129,74 +170,90 @@ public sealed class DependencyTests
     /// <summary>The packages that run inside someone else's application.</summary>
     private static IEnumerable<string> Libraries => Packages.Keys.Except(["Iridium.Node", "Iridium.Analyzers"]);
 
-    [Fact]
-    public void Each_folder_uses_only_the_folders_after_it()
-    {
-        Assert.Equal(
-            Folders.Order(),
-            Directory
-                .GetDirectories(Path.Combine(Sources, "Iridium.Actors"))
-                .Select(Path.GetFileName)
-                .Except(["bin", "obj"])
-                .Order()
-        );
-        for (int index = 1; index < Folders.Length; index++)
-        {
-            // Within the root namespace, a type of another folder can also be named without a using directive.
-            IEnumerable<string> types = typeof(IridiumOptions)
-                .Assembly.GetTypes()
-                .Where(type =>
-                    !type.IsNested && Folders[..index].Any(folder => type.Namespace == $"Iridium.Actors.{folder}")
-                )
-                .Select(type => Regex.Escape($"{type.Namespace!.Split('.')[^1]}.{type.Name.Split('`')[0]}"));
-            Assert.Empty(
-                Uses(
-                    Folders[index],
-                    $@"\bIridium\.Actors\.({string.Join('|', Folders[..index])})\b|(?<!Akka\.)\b({string.Join('|', types)})\b"
-                )
-            );
-        }
-    }
+    public static TheoryData<string> AllPackages => [.. Packages.Keys];
 
-    [Fact]
-    public void Each_folder_is_a_namespace() =>
-        Assert.Empty(
-            Folders.Skip(1).SelectMany(folder => Uses(folder, $@"^namespace (?!Iridium\.Actors\.{folder}[.;]).*"))
-        );
-
-    public static TheoryData<string> LayeredPackages => [.. Packages.Keys.Except(["Iridium.Actors"])];
+    /// <summary>The features that each folder names although they are above it. The list may only shrink.</summary>
+    private static IEnumerable<(string Package, string Folder, string Feature)> UpwardUses =>
+        from line in File.ReadLines(Path.Combine(Sources, "../tests/Iridium.Actors.Tests/upward-uses.txt"))
+        where line.Length > 0 && !line.StartsWith('#')
+        let words = line.Split([' ', ':'], StringSplitOptions.RemoveEmptyEntries)
+        from feature in words[2..]
+        select (words[0], words[1], feature);
 
     [Theory]
-    [MemberData(nameof(LayeredPackages))]
-    public void The_folders_of_each_other_package_are_layers(string package)
+    [MemberData(nameof(AllPackages))]
+    public void Each_folder_is_a_namespace_and_has_a_place_among_the_layers(string package)
     {
         string[] layers = Layers[package];
-        IEnumerable<string?> folders = Directory
-            .GetDirectories(Path.Combine(Sources, package))
-            .Select(Path.GetFileName)
-            .Except(["bin", "obj"])
-            .Where(folder => SourceFiles($"../{package}/{folder}", "*.cs").Any());
-        Assert.Equal(layers.Order(), folders.Order());
+        IEnumerable<string> folders =
+            from file in SourceFiles($"../{package}", "*.cs")
+            let parts = Path.GetRelativePath(Path.Combine(Sources, package), file).Split(Path.DirectorySeparatorChar)
+            where parts is [not "Api", _, ..]
+            select parts[0] is "Engine" or "Features" ? $"{parts[0]}/{parts[1]}" : parts[0];
+
+        Assert.Equal(layers.Order(), folders.Distinct().Order());
+        foreach (string layer in layers)
+        {
+            string name = (package, layer) switch
+            {
+                // These two have public types of the API's namespace.
+                ("Iridium.Runtime", "Model") or ("Iridium.Actors", "Hosting") => "Iridium.Actors",
+                _ => NamespaceOf(package, layer),
+            };
+            Assert.Empty(Uses($"../{package}/{layer}", $@"^namespace (?!{name}[.;]).*"));
+        }
         // A global using directive would let a folder use those above it without naming them.
         IEnumerable<string?> imported = XDocument
             .Load(Path.Combine(Sources, package, $"{package}.csproj"))
             .Descendants("Using")
             .Select(item => (string?)item.Attribute("Include"));
-        Assert.Empty(imported.Intersect(layers.SkipLast(1).Select(layer => $"{package}.{layer}")));
+        Assert.Empty(imported.Intersect(layers.SkipLast(1).Select(layer => NamespaceOf(package, layer))));
         Assert.Empty(Uses($"../{package}", "^global using "));
-        foreach ((int index, string layer) in layers.Index())
+    }
+
+    [Theory]
+    [MemberData(nameof(AllPackages))]
+    public void A_folder_names_no_folder_above_it_but_the_features_that_are_listed(string package)
+    {
+        string[] layers = Layers[package];
+        HashSet<(string Folder, string Feature)> listed =
+        [
+            .. UpwardUses.Where(use => use.Package == package).Select(use => (use.Folder, use.Feature)),
+        ];
+        List<string> faults = [];
+
+        foreach ((int index, string above) in layers.Index())
         {
-            string folder = $"../{package}/{layer}";
-            // The runtime's model consists of public types of the client's API.
-            string name = folder == "../Iridium.Runtime/Model" ? "Iridium.Actors" : $"{package}.{layer}";
-            Assert.Empty(Uses(folder, $@"^namespace (?!{name}[.;]).*"));
-            foreach (string above in layers[..index])
+            string types = string.Join('|', TypesIn(package, above));
+            string pattern = $@"\b{NamespaceOf(package, above)}\b|(?<![.\w])((Engine|Features)\.)?({types})\b";
+            bool isFeature =
+                above.StartsWith("Features/") || (package == "Iridium.Runtime" && !RuntimeEngine.Contains(above));
+            foreach (string folder in layers[(index + 1)..])
             {
-                string types = string.Join('|', TypesIn(package, above));
-                Assert.Empty(Uses(folder, $@"\b{package}\.{above}\b|(?<![.\w])({types})\b"));
+                bool isListed = isFeature && listed.Contains((folder, Path.GetFileName(above)));
+                if (Uses($"../{package}/{folder}", pattern) is not [var first, ..])
+                    continue;
+                if (isListed)
+                    listed.Remove((folder, Path.GetFileName(above)));
+                else
+                    faults.Add($"{folder} must not use {above}, which is above it: {first}");
             }
         }
+
+        faults.AddRange(listed.Select(use => $"Remove {use.Feature} from {use.Folder} in upward-uses.txt."));
+        Assert.True(faults.Count == 0, string.Join('\n', faults));
     }
+
+    [Theory]
+    [InlineData("Iridium.Actors")]
+    [InlineData("Iridium.Runtime")]
+    public void No_folder_but_the_public_API_has_more_than_30_files(string package) =>
+        Assert.Empty(
+            from file in SourceFiles($"../{package}", "*")
+            group file by Path.GetDirectoryName(file) into folder
+            where folder.Count() > 30 && Path.GetFileName(folder.Key) != "Api"
+            select folder.Key
+        );
 
     [Theory]
     [InlineData("Iridium.Actors")]
@@ -214,7 +271,7 @@ public sealed class DependencyTests
             nameof(Vm.Execution.AssemblyMachine),
             nameof(Vm.Values.PythonMachine),
             nameof(Vm.Values.ValueMachine),
-            nameof(Iridium.Runtime.Programs.ProgramRuntime),
+            nameof(Iridium.Runtime.Execution.ProgramRuntime),
             nameof(Iridium.Runtime.Workers.RuntimeServer),
         ];
         // The direct transport is the worker of tenants that run in the node's process.
@@ -271,8 +328,16 @@ public sealed class DependencyTests
     }
 
     [Fact]
-    public void The_runtime_uses_no_actors_clocks_threads_randomness_or_io() =>
-        Assert.Empty(Uses("../Iridium.Runtime/Programs", $@"\bAkka\b|\bMicrosoft\.|{Impurities}"));
+    public void The_runtime_uses_no_actors_clocks_threads_randomness_or_io()
+    {
+        IEnumerable<string> uses = Layers["Iridium.Runtime"]
+            .Except([.. RuntimeEngine, "Backtests", "Testing"])
+            .Append("Execution")
+            .SelectMany(folder => Uses($"../Iridium.Runtime/{folder}", $@"\bAkka\b|\bMicrosoft\.|{Impurities}"));
+
+        // The threads of a worker share the histories that debuggers have open.
+        Assert.Equal(["HistorySessions.cs"], uses.Select(use => use.Split(':')[0]).Distinct());
+    }
 
     [Theory]
     [InlineData(".", "*Machine.cs")]
@@ -314,13 +379,15 @@ public sealed class DependencyTests
         }
     }
 
+    private static string NamespaceOf(string package, string folder) => $"{package}.{folder.Replace('/', '.')}";
+
     /// <summary>
     /// Returns patterns for a folder's types, as another folder can name them without a using directive.
     /// </summary>
     private static IEnumerable<string> TypesIn(string package, string folder) =>
         from file in SourceFiles($"../{package}/{folder}", "*.cs")
         let text = File.ReadAllText(file)
-        let name = Regex.Match(text, $@"(?m)^namespace ({package}\.)?([\w.]+)").Groups[2].Value
+        let name = Regex.Match(text, $@"(?m)^namespace ({package}\.(?:Engine\.|Features\.)?)?([\w.]+)").Groups[2].Value
         from type in Regex.Matches(text, @"(?m)^(?:[a-z]+ )+([A-Z]\w*)").AsEnumerable()
         where !Regex.IsMatch(type.Value, "^(using|namespace) ")
         select Regex.Escape($"{name}.{type.Groups[1].Value}");

@@ -1,8 +1,8 @@
 using System.Net;
 using Akka.Actor;
 using Akka.Hosting;
+using Iridium.Actors.Engine.Membership;
 using Iridium.Actors.Hosting;
-using Iridium.Actors.Membership;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Iridium.Actors;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Security.Claims;
-using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Engine.Diagnostics;
 using Iridium.AspNetCore.Responses;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.Extensions.Options;

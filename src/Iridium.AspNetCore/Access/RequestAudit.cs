@@ -1,4 +1,4 @@
-using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Engine.Diagnostics;
 using Iridium.AspNetCore.Responses;
 using Iridium.Palladium.Errors;
 using Microsoft.Extensions.Logging;

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
-using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Engine.Diagnostics;
+using Iridium.Actors.Features.Tokens;
 
 namespace Iridium.AspNetCore.Access;
 

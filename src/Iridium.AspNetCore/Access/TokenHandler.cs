@@ -1,5 +1,5 @@
 using System.Security.Claims;
-using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Engine.Diagnostics;
 using Iridium.AspNetCore.Responses;
 using Microsoft.AspNetCore.Authentication;
 

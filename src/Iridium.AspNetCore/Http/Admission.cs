@@ -1,6 +1,6 @@
 using System.Threading.RateLimiting;
-using Iridium.Actors.Diagnostics;
-using Iridium.Actors.Tenants;
+using Iridium.Actors.Engine.Diagnostics;
+using Iridium.Actors.Engine.Tenants;
 using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Responses;
 using Microsoft.Extensions.Options;

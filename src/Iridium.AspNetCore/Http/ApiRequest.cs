@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text.Json;
-using Iridium.Actors.Tenants;
+using Iridium.Actors.Engine.Tenants;
 using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Responses;
 using Iridium.Palladium.Errors;

@@ -1,5 +1,5 @@
-using Iridium.Actors.Routing;
-using Iridium.Actors.Tenants;
+using Iridium.Actors.Engine.Routing;
+using Iridium.Actors.Engine.Tenants;
 using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Responses;
 

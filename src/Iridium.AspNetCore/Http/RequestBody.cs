@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using Iridium.Actors.Tenants;
+using Iridium.Actors.Engine.Tenants;
 using Iridium.AspNetCore.Responses;
 using Microsoft.AspNetCore.Http.Features;
 

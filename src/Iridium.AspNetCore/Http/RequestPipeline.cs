@@ -1,4 +1,4 @@
-using Iridium.Actors.Tenants;
+using Iridium.Actors.Engine.Tenants;
 using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Responses;
 using Microsoft.AspNetCore.Http.Features;

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Iridium.Actors.Features.Deployments;
 using Iridium.AspNetCore.Http;
 using Iridium.Client.Http;
 
@@ -9,7 +10,7 @@ namespace Iridium.AspNetCore.OpenApi;
 /// </summary>
 internal static class DeploymentDocument
 {
-    /// <summary>Returns the template for <see cref="Actors.Operations.DeploymentHandle.GetOpenApiAsync"/>.</summary>
+    /// <summary>Returns the template for <see cref="DeploymentHandle.GetOpenApiAsync"/>.</summary>
     public static string TemplateOf(
         ApiRequest request,
         Deployment deployment,

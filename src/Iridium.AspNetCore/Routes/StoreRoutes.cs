@@ -1,4 +1,6 @@
 using System.Text.Json;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Features.Contracts;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
 using Microsoft.AspNetCore.Http.Features;

@@ -1,3 +1,6 @@
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Features.Deployments;
+
 namespace Iridium.Dashboard.Pages;
 
 /// <summary>

@@ -1,3 +1,4 @@
+using Iridium.Actors.Engine.Store;
 using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;

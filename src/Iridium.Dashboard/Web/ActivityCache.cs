@@ -1,3 +1,6 @@
+using Iridium.Actors.Engine.Protocol;
+using Iridium.Actors.Engine.Tenants;
+
 namespace Iridium.Dashboard.Web;
 
 /// <summary>

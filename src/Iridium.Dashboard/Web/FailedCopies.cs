@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
+using Iridium.Actors.Features.Backtests;
 
 namespace Iridium.Dashboard.Web;
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Iridium.Actors;
+using Iridium.Actors.Engine.Store;
 using Iridium.AspNetCore.Routes;
 using Iridium.Node.Options;
 

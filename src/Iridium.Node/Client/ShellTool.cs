@@ -3,7 +3,7 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using System.Security.Claims;
 using Iridium.Actors;
-using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Engine.Diagnostics;
 using Iridium.AspNetCore;
 using Iridium.Node.Endpoints;
 using Iridium.Node.Options;

@@ -4,6 +4,8 @@ using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Cluster;
 using Iridium.Actors;
+using Iridium.Actors.Engine.Membership;
+using Iridium.Actors.Engine.Protocol;
 using Iridium.Node.Demo;
 using Iridium.Node.Endpoints;
 using Iridium.Node.Options;
@@ -250,7 +252,7 @@ internal sealed class NodeService(
         catch (JoinFailedException failed)
         {
             string reason = Texts.JoinFailed(failed.Reason, failed.Detail);
-            screen.Write([ScreenLine.Of(Texts.JoinFailure, TextStyle.Bad), ScreenLine.Of(reason, TextStyle.Bad)]);
+            screen.Write([ScreenLine.Of(Texts.CouldNotJoin, TextStyle.Bad), ScreenLine.Of(reason, TextStyle.Bad)]);
             if (!options.DaemonMode)
                 return;
             throw NotJoined(reason, $"{peer}");

@@ -6,6 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 using Akka.Actor;
 using Akka.Configuration;
 using Iridium.Actors;
+using Iridium.Actors.Engine.Store;
 using Iridium.Node.Endpoints;
 using Iridium.Node.Hosting;
 using Iridium.Node.Options;

@@ -1,4 +1,4 @@
-using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Engine.Diagnostics;
 using Iridium.Node.Hosting;
 using Iridium.Node.Options;
 using Serilog.Core;

@@ -1,4 +1,5 @@
 using Iridium.Actors;
+using Iridium.Actors.Engine.Store;
 using Iridium.Node.Hosting;
 using Iridium.Node.Options;
 using Iridium.Node.Terminal;

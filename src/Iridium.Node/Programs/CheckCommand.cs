@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using Iridium.Actors;
-using Iridium.Actors.Operations;
-using Iridium.Actors.Tenants;
+using Iridium.Actors.Engine.Tenants;
+using Iridium.Actors.Features.Contracts;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
 using Iridium.Node.Text;

@@ -1,6 +1,7 @@
 using Akka.Configuration;
 using Akka.Hosting;
 using Iridium.Actors;
+using Iridium.Actors.Engine.Activations;
 using Iridium.Node.Terminal;
 using Iridium.Vm.Execution;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Configuration;
 using Iridium.Actors;
+using Iridium.Actors.Features.Archives;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
 using Iridium.Node.Text;

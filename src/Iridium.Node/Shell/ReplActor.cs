@@ -2,6 +2,8 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using Iridium.Actors;
+using Iridium.Actors.Engine.Membership;
+using Iridium.Actors.Engine.Protocol;
 using Iridium.Node.Options;
 using Iridium.Node.Text;
 using Iridium.Palladium;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Iridium.Actors;
-using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Engine.Diagnostics;
 using Iridium.Node.Options;
 using Iridium.Palladium;
 

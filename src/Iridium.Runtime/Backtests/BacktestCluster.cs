@@ -4,7 +4,7 @@ using System.Text;
 using Iridium.Palladium;
 using Iridium.Palladium.Code;
 using Iridium.Palladium.Errors;
-using Iridium.Runtime.Programs;
+using Iridium.Runtime.Execution;
 using Iridium.Runtime.Testing;
 
 namespace Iridium.Runtime.Backtests;

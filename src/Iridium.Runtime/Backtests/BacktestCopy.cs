@@ -2,7 +2,9 @@ using System.IO.Hashing;
 using System.Text;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
-using Iridium.Runtime.Programs;
+using Iridium.Runtime.Deployments;
+using Iridium.Runtime.Events;
+using Iridium.Runtime.Execution;
 using Iridium.Runtime.Protocol;
 using Iridium.Vm.Values;
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Iridium.Palladium.Exchange;
-using Iridium.Runtime.Programs;
+using Iridium.Runtime.Execution;
 
 namespace Iridium.Runtime.Backtests;
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Google.Protobuf;
-using Iridium.Runtime.Programs;
+using Iridium.Runtime.Execution;
+using Iridium.Runtime.Retries;
 
 namespace Iridium.Runtime.Backtests;
 

@@ -6,7 +6,7 @@ using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Palladium.Linkage;
-using Iridium.Runtime.Programs;
+using Iridium.Runtime.Execution;
 using Iridium.Vm.Values;
 
 namespace Iridium.Runtime.Backtests;

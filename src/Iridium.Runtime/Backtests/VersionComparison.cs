@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
-using Iridium.Runtime.Programs;
+using Iridium.Runtime.Deployments;
+using Iridium.Runtime.Execution;
 
 namespace Iridium.Runtime.Backtests;
 

@@ -3,6 +3,7 @@ using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library.Modules.Files;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Palladium.Signatures;
+using Iridium.Runtime.Batches;
 using Iridium.Vm.Execution;
 
 namespace Iridium.Runtime.Protocol;

@@ -1,7 +1,9 @@
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library.Modules.Programs;
-using Iridium.Runtime.Programs;
+using Iridium.Runtime.Execution;
+using Iridium.Runtime.Failures;
 using Iridium.Runtime.Protocol;
+using Iridium.Runtime.Webhooks;
 using Iridium.Vm.Values;
 
 namespace Iridium.Runtime.Testing;

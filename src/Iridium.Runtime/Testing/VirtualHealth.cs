@@ -1,4 +1,5 @@
-using Iridium.Runtime.Programs;
+using Iridium.Runtime.Execution;
+using Iridium.Runtime.Failures;
 
 namespace Iridium.Runtime.Testing;
 

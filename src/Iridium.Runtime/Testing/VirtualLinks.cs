@@ -1,5 +1,5 @@
 using Iridium.Palladium.Exchange;
-using Iridium.Runtime.Programs;
+using Iridium.Runtime.Execution;
 
 namespace Iridium.Runtime.Testing;
 

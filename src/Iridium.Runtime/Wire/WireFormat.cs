@@ -5,7 +5,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Google.Protobuf;
 using Iridium.Palladium.Exchange;
-using Iridium.Runtime.Programs;
+using Iridium.Runtime.Execution;
 using Iridium.Runtime.Workers;
 
 namespace Iridium.Runtime.Wire;

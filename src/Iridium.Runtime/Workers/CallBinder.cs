@@ -2,7 +2,7 @@ using System.IO.Hashing;
 using System.Text.Json;
 using Iridium.Palladium;
 using Iridium.Palladium.Signatures;
-using Iridium.Runtime.Programs;
+using Iridium.Runtime.Execution;
 using Iridium.Runtime.Protocol;
 using Iridium.Vm.Image;
 

@@ -1,5 +1,5 @@
 using Iridium.Palladium.Errors;
-using Iridium.Runtime.Programs;
+using Iridium.Runtime.Execution;
 using Iridium.Runtime.Protocol;
 
 namespace Iridium.Runtime.Workers;

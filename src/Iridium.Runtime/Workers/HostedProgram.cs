@@ -1,7 +1,11 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using Iridium.Palladium.Library.Modules.Programs;
-using Iridium.Runtime.Programs;
+using Iridium.Runtime.Batches;
+using Iridium.Runtime.Debugger;
+using Iridium.Runtime.Events;
+using Iridium.Runtime.Execution;
+using Iridium.Runtime.Failures;
 using Iridium.Runtime.Prompt;
 using Iridium.Runtime.Protocol;
 using Iridium.Vm.Execution;

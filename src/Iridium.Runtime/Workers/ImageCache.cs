@@ -3,7 +3,8 @@ using BitFaster.Caching.Lru;
 using Iridium.Palladium;
 using Iridium.Palladium.Library;
 using Iridium.Palladium.Queries;
-using Iridium.Runtime.Programs;
+using Iridium.Runtime.Deployments;
+using Iridium.Runtime.Execution;
 using Iridium.Vm.Image;
 
 namespace Iridium.Runtime.Workers;

@@ -1,4 +1,5 @@
-using Iridium.Runtime.Programs;
+using Iridium.Runtime.Debugger;
+using Iridium.Runtime.Execution;
 using Iridium.Runtime.Protocol;
 using Iridium.Vm.Execution;
 
@@ -13,7 +14,7 @@ internal static class ProgramInspector
     public static StateInspected Inspect(ProgramRuntime runtime, int steps, DateTimeOffset now)
     {
         steps = Math.Clamp(steps, 0, MaxTrace);
-        var debugger = new Debugger(steps);
+        var debugger = new Vm.Execution.Debugger(steps);
         // Some slices only reply to a request, and add nothing to the trace.
         for (int slice = 0; slice < 4 * MaxTrace && debugger.Trace.Length < steps && runtime.CanRun; slice++)
             runtime.RunSlice(debugger, 1, now);

@@ -1,7 +1,7 @@
 using Iridium.Palladium;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Queries;
-using Iridium.Runtime.Programs;
+using Iridium.Runtime.Execution;
 using Iridium.Runtime.Protocol;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;

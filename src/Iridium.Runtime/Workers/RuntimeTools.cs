@@ -1,7 +1,13 @@
 using Iridium.Palladium;
 using Iridium.Palladium.Code;
 using Iridium.Palladium.Upgrades;
-using Iridium.Runtime.Programs;
+using Iridium.Runtime.Backtests;
+using Iridium.Runtime.Debugger;
+using Iridium.Runtime.Deployments;
+using Iridium.Runtime.Execution;
+using Iridium.Runtime.Restores;
+using Iridium.Runtime.Retries;
+using Iridium.Runtime.Testing;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
 using Iridium.Vm.Values;

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
-using Iridium.Runtime.Programs;
+using Iridium.Runtime.Execution;
 using Iridium.Runtime.Protocol;
+using Iridium.Runtime.Runs;
 
 namespace Iridium.Runtime.Workers;
 

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using Iridium.Palladium.Exchange;
-using Iridium.Runtime.Programs;
+using Iridium.Runtime.Deployments;
+using Iridium.Runtime.Events;
+using Iridium.Runtime.Execution;
 using Iridium.Runtime.Protocol;
 
 namespace Iridium.Runtime.Workers;

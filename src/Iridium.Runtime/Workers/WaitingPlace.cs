@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Iridium.Palladium.Tracebacks;
-using Iridium.Runtime.Programs;
+using Iridium.Runtime.Execution;
 using Iridium.Vm.Values;
 
 namespace Iridium.Runtime.Workers;

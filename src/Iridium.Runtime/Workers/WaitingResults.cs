@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Iridium.Runtime.Programs;
+using Iridium.Runtime.Execution;
 using Iridium.Runtime.Protocol;
 
 namespace Iridium.Runtime.Workers;

@@ -2,7 +2,8 @@ using System.Collections.Immutable;
 using Iridium.Palladium;
 using Iridium.Palladium.Code;
 using Iridium.Palladium.Errors;
-using Iridium.Runtime.Programs;
+using Iridium.Runtime.Deployments;
+using Iridium.Runtime.Execution;
 using Iridium.Runtime.Protocol;
 
 namespace Iridium.Runtime.Workers;

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Iridium.Actors.Engine.Activations;
 using Iridium.Palladium;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -208,7 +209,7 @@ public sealed class DurabilityTests : IDisposable
         Task<int> call = counter.Call<int>("add", 1);
         await TestNode.Until(() =>
             node.Log.Count(line => line.Contains("is stalled", StringComparison.Ordinal))
-            > Actors.Activations.Quarantine.MaxStrikes
+            > Engine.Activations.Quarantine.MaxStrikes
         );
         await TestNode.Until(counter, described => described.Status == ProgramStatus.Stalled);
         Assert.False(call.IsCompleted);
@@ -225,7 +226,7 @@ public sealed class DurabilityTests : IDisposable
     [Trait("Category", "Long")]
     public async Task A_shortage_of_memory_is_never_a_result_and_never_counts_against_the_program()
     {
-        var sink = new FailingSink { Failures = 2 * Actors.Activations.Quarantine.MaxStrikes };
+        var sink = new FailingSink { Failures = 2 * Engine.Activations.Quarantine.MaxStrikes };
         await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
             iridium.Services.AddSingleton<IProgramOutputSink>(sink)
         );

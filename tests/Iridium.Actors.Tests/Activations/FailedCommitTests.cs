@@ -1,4 +1,4 @@
-using Iridium.Actors.Store;
+using Iridium.Actors.Engine.Store;
 
 namespace Iridium.Actors.Tests.Activations;
 
@@ -46,7 +46,7 @@ public sealed class FailedCommitTests : IAsyncLifetime
         ProgramHandle ticker = await _node.DeployAsync("ticker", Ticker);
         _faults.Before = operation => operation.Commit is null ? Task.CompletedTask : FaultyStore.Refuse(operation);
         // The request is withdrawn, as if its node had failed, so that nothing but the store knows of the program.
-        var request = new Actors.Routing.PendingRequest(ticker.Id, new Wake()) { Creation = Creation.FromDeployment };
+        var request = new Engine.Routing.PendingRequest(ticker.Id, new Wake()) { Creation = Creation.FromDeployment };
         _node.Services.Transmitter.Submit(request);
         await TestNode.Until(() => _faults.Operations.Any(operation => operation.Commit is not null));
         _node.Services.Transmitter.Withdraw(request);

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Iridium.Actors.Protocol;
 using Iridium.Actors.Tests.Runtime;
 
 namespace Iridium.Actors.Tests.Activations;

@@ -1,5 +1,5 @@
-using Iridium.Actors.Activations;
-using Iridium.Actors.Store;
+using Iridium.Actors.Engine.Activations;
+using Iridium.Actors.Engine.Store;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Actors.Tests.Activations;

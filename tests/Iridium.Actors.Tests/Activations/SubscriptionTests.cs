@@ -1,6 +1,6 @@
-using Iridium.Actors.Activations;
-using Iridium.Actors.Protocol;
-using Iridium.Actors.Routing;
+using Iridium.Actors.Engine.Activations;
+using Iridium.Actors.Engine.Protocol;
+using Iridium.Actors.Engine.Routing;
 
 namespace Iridium.Actors.Tests.Activations;
 

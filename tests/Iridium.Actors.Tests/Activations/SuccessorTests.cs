@@ -1,6 +1,6 @@
 using Akka.Actor;
-using Iridium.Actors.Activations;
-using Iridium.Actors.Store;
+using Iridium.Actors.Engine.Activations;
+using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Tests.Archives;
 using Iridium.Palladium;
 using Microsoft.Extensions.Logging.Abstractions;

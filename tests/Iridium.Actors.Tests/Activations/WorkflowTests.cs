@@ -1,4 +1,4 @@
-using Iridium.Actors.Store;
+using Iridium.Actors.Engine.Store;
 using Iridium.Palladium;
 using Microsoft.Extensions.Time.Testing;
 

@@ -1,4 +1,4 @@
-using Iridium.Actors.Archives;
+using Iridium.Actors.Features.Archives;
 
 namespace Iridium.Actors.Tests.Archives;
 

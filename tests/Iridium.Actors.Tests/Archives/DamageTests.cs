@@ -1,3 +1,5 @@
+using Iridium.Actors.Engine.Store;
+
 namespace Iridium.Actors.Tests.Archives;
 
 /// <summary>Damage in the store is found, and the advice of each finding removes it.</summary>

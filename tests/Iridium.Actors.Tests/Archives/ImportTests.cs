@@ -1,7 +1,7 @@
 using System.IO.Pipelines;
 using Google.Protobuf;
-using Iridium.Actors.Archives;
-using Iridium.Actors.Store;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Features.Archives;
 
 namespace Iridium.Actors.Tests.Archives;
 
@@ -443,7 +443,7 @@ public sealed class ImportTests : IAsyncLifetime
         template.Module = "module";
         template.Kind = (int)kind;
         program.Name = name;
-        program.Template = Actors.Store.BlobHash.Of(template.ToByteArray()).Hex;
+        program.Template = Engine.Store.BlobHash.Of(template.ToByteArray()).Hex;
         ChangeIdentity(sample, identity => identity.Template = program.Template);
         ArchiveRecord snapshot = sample.FindLast(record => record.Snapshot is not null)!;
         program.LastSequence = snapshot.Snapshot.Sequence;

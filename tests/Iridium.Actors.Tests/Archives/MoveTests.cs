@@ -1,3 +1,4 @@
+using Iridium.Actors.Features.Archives;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Actors.Tests.Archives;

@@ -2,9 +2,11 @@ using System.Collections.Concurrent;
 using System.IO.Pipelines;
 using System.Security.Cryptography;
 using Google.Protobuf;
-using Iridium.Actors.Archives;
-using Iridium.Actors.Store;
-using Iridium.Actors.Tests.Store;
+using Iridium.Actors.Features.Archives;
+using Iridium.Actors.Features.Links;
+using Iridium.Actors.Features.Runs;
+using Iridium.Actors.Features.Secrets;
+using Iridium.Actors.Features.Webhooks;
 
 namespace Iridium.Actors.Tests.Archives;
 

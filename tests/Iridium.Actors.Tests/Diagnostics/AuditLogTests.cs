@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
-using Iridium.Actors.Diagnostics;
-using Iridium.Actors.Operations;
+using Iridium.Actors.Engine.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;

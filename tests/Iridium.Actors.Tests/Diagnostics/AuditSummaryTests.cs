@@ -1,4 +1,4 @@
-using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Engine.Diagnostics;
 using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Tests.Diagnostics;

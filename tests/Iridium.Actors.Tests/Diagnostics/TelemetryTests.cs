@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
-using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Engine.Diagnostics;
 
 namespace Iridium.Actors.Tests.Diagnostics;
 

@@ -33,7 +33,7 @@ public sealed class DataModelPageTests : EventTest
     [Fact]
     public void It_has_each_table_and_index_of_the_schema()
     {
-        string schema = File.ReadAllText(PathOf("src/Iridium.Actors/Store/Sql/postgresql.sql"));
+        string schema = File.ReadAllText(PathOf("src/Iridium.Actors/Engine/Store/Sql/postgresql.sql"));
         string page = File.ReadAllText(Page);
         var expected = new StringBuilder(page[..page.IndexOf(Generated, StringComparison.Ordinal)] + Generated);
         const string Item =

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Text;
-using Iridium.Actors.Jobs;
+using Iridium.Actors.Engine.Jobs;
 using Iridium.Actors.Tests.Archives;
 using Iridium.Palladium;
 using Iridium.Tests;

@@ -1,4 +1,5 @@
-using Iridium.Actors.Store;
+using Iridium.Actors.Features.Events;
+using Iridium.Actors.Features.Runs;
 using static Iridium.Tests.TestNode;
 
 namespace Iridium.Actors.Tests.Events;

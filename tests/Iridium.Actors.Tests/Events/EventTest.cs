@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Iridium.Actors.Store;
 using Iridium.Palladium;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
-using Iridium.Actors.Store;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Tenants;
+using Iridium.Actors.Features.Events;
 using Iridium.Palladium;
 using static Iridium.Tests.TestNode;
 

@@ -1,6 +1,4 @@
-using Iridium.Actors.Events;
-using Iridium.Actors.Store;
-using Iridium.Runtime.Protocol;
+using Iridium.Actors.Features.Events;
 
 namespace Iridium.Actors.Tests.Events;
 

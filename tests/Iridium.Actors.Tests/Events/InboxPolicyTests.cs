@@ -1,9 +1,6 @@
 using Google.Protobuf;
-using Iridium.Actors.Events;
-using Iridium.Actors.Store;
+using Iridium.Actors.Features.Events;
 using Iridium.Palladium.Code;
-using Iridium.Runtime.Programs;
-using Iridium.Runtime.Protocol;
 
 namespace Iridium.Actors.Tests.Events;
 

@@ -1,5 +1,3 @@
-using Iridium.Actors.Tests.Store;
-
 namespace Iridium.Actors.Tests.Events;
 
 /// <summary>While a snapshot is open, as during <c>pg_dump</c>, PostgreSQL keeps every row that is deleted.</summary>

@@ -1,6 +1,7 @@
-using Iridium.Actors.Events;
-using Iridium.Actors.Routing;
-using Iridium.Actors.Store;
+using Iridium.Actors.Engine.Routing;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Features.Archives;
+using Iridium.Actors.Features.Events;
 using Iridium.Actors.Tests.Archives;
 using static Iridium.Tests.TestNode;
 

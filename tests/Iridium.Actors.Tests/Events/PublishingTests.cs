@@ -1,5 +1,4 @@
-using Iridium.Actors.Store;
-using Iridium.Actors.Tests.Store;
+using Iridium.Actors.Engine.Store;
 
 namespace Iridium.Actors.Tests.Events;
 

@@ -1,4 +1,4 @@
-using Iridium.Actors.Store;
+using Iridium.Actors.Features.Events;
 
 namespace Iridium.Actors.Tests.Events;
 

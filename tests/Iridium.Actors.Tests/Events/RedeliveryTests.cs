@@ -1,3 +1,4 @@
+using Iridium.Actors.Features.Deployments;
 using Iridium.Actors.Tests.Archives;
 using static Iridium.Tests.TestNode;
 

@@ -1,5 +1,4 @@
-using Iridium.Actors.Node;
-using Iridium.Runtime.Workers;
+using Iridium.Actors.Engine.Node;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -50,7 +49,9 @@ public sealed class ConfinementDefaultTests
         await host.StartAsync();
         NodeServices node = await host.Services.GetRequiredService<NodeAccessor>().Started;
 
-        string? objection = node.Workers.FindObjection(new WorkerReady(Engine.Current.ToText(), "this is a test"));
+        string? objection = node.Workers.FindObjection(
+            new WorkerReady(Iridium.Runtime.Execution.Engine.Current.ToText(), "this is a test")
+        );
 
         Assert.Contains("it cannot be confined, because this is a test", objection);
         Assert.Contains("set Isolation.Confinement to Preferred", objection);

@@ -2,7 +2,8 @@ using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Hosting;
-using Iridium.Actors.Node;
+using Iridium.Actors.Engine.Node;
+using Iridium.Actors.Engine.Store;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 

@@ -1,5 +1,5 @@
-using Iridium.Actors.Jobs;
-using Iridium.Actors.Store;
+using Iridium.Actors.Engine.Jobs;
+using Iridium.Actors.Engine.Store;
 
 namespace Iridium.Actors.Tests.Jobs;
 

@@ -1,6 +1,6 @@
 using Akka.Actor;
-using Iridium.Actors.Protocol;
-using Iridium.Actors.Store;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Features.Deployments;
 using Iridium.Palladium;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;

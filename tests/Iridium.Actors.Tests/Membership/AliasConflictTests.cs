@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Cluster;
-using Iridium.Actors.Membership;
+using Iridium.Actors.Engine.Membership;
 
 namespace Iridium.Actors.Tests.Membership;
 

@@ -1,8 +1,8 @@
 using System.Net;
 using Akka.Actor;
 using Akka.Cluster;
-using Iridium.Actors.Membership;
-using Iridium.Actors.Protocol;
+using Iridium.Actors.Engine.Membership;
+using Iridium.Actors.Engine.Protocol;
 
 namespace Iridium.Actors.Tests.Membership;
 

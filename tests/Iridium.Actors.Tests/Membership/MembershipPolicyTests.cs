@@ -1,6 +1,6 @@
 using Akka.Actor;
-using Iridium.Actors.Membership;
-using Iridium.Actors.Protocol;
+using Iridium.Actors.Engine.Membership;
+using Iridium.Actors.Engine.Protocol;
 
 namespace Iridium.Actors.Tests.Membership;
 

@@ -1,4 +1,4 @@
-using Iridium.Actors.Membership;
+using Iridium.Actors.Engine.Membership;
 
 namespace Iridium.Actors.Tests.Membership;
 

@@ -1,4 +1,4 @@
-using Iridium.Actors.Node;
+using Iridium.Actors.Engine.Node;
 
 namespace Iridium.Actors.Tests.Node;
 

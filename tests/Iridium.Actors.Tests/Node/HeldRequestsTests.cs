@@ -1,5 +1,5 @@
-using Iridium.Actors.Node;
-using Iridium.Actors.Routing;
+using Iridium.Actors.Engine.Node;
+using Iridium.Actors.Engine.Routing;
 
 namespace Iridium.Actors.Tests.Node;
 

@@ -1,4 +1,4 @@
-using Iridium.Actors.Node;
+using Iridium.Actors.Engine.Node;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Actors.Tests.Node;

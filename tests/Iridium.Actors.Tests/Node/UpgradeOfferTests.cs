@@ -1,6 +1,6 @@
 using Akka.TestKit.Xunit2;
-using Iridium.Actors.Activations;
-using Iridium.Actors.Node;
+using Iridium.Actors.Engine.Activations;
+using Iridium.Actors.Engine.Node;
 
 namespace Iridium.Actors.Tests.Node;
 

@@ -1,8 +1,5 @@
 using Akka.Actor;
-using Iridium.Actors.Membership;
-using Iridium.Actors.Protocol;
-using Iridium.Actors.RateLimits;
-using Iridium.Actors.Store;
+using Iridium.Actors.Features.RateLimits;
 
 namespace Iridium.Actors.Tests.RateLimits;
 

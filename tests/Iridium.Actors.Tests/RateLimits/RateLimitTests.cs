@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
-using Iridium.Actors.Protocol;
+using Iridium.Actors.Engine.Protocol;
+using Iridium.Actors.Features.RateLimits;
 using Iridium.Actors.Tests.Archives;
-using Iridium.Actors.Tests.HostModules;
+using Iridium.Actors.Tests.HttpRequests;
 using Iridium.Palladium;
 using Iridium.Testing;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,5 +1,4 @@
-using Iridium.Actors.Protocol;
-using Iridium.Actors.Routing;
+using Iridium.Actors.Engine.Routing;
 
 namespace Iridium.Actors.Tests.Routing;
 

@@ -3,8 +3,9 @@ using System.Runtime.Serialization;
 using System.Text;
 using Akka.Actor;
 using Hyperion;
-using Iridium.Actors.Protocol;
-using Iridium.Actors.Routing;
+using Iridium.Actors.Engine.Protocol;
+using Iridium.Actors.Engine.Routing;
+using Iridium.Runtime.Batches;
 
 namespace Iridium.Actors.Tests.Routing;
 

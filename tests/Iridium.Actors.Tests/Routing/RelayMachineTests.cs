@@ -1,4 +1,4 @@
-using Iridium.Actors.Routing;
+using Iridium.Actors.Engine.Routing;
 
 namespace Iridium.Actors.Tests.Routing;
 

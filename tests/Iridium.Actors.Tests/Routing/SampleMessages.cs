@@ -2,7 +2,7 @@ using System.Collections;
 using System.Collections.Immutable;
 using System.Reflection;
 using System.Runtime.CompilerServices;
-using Iridium.Actors.Protocol;
+using Iridium.Actors.Engine.Protocol;
 
 namespace Iridium.Actors.Tests.Routing;
 

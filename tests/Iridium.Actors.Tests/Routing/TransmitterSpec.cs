@@ -2,9 +2,9 @@ using Akka.Actor;
 using Akka.TestKit;
 using Akka.TestKit.Configs;
 using Akka.TestKit.Xunit2;
-using Iridium.Actors.Membership;
-using Iridium.Actors.Protocol;
-using Iridium.Actors.Routing;
+using Iridium.Actors.Engine.Membership;
+using Iridium.Actors.Engine.Protocol;
+using Iridium.Actors.Engine.Routing;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Actors.Tests.Routing;

@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
-using Iridium.Actors.Protocol;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library;
+using Iridium.Runtime.Deployments;
 using Iridium.Vm.Image;
 using Iridium.Vm.Values;
 

@@ -1,4 +1,3 @@
-using Iridium.Actors.Protocol;
 using Iridium.Palladium.Exchange;
 using Iridium.Vm.Values;
 

@@ -1,5 +1,3 @@
-using Iridium.Actors.Protocol;
-
 namespace Iridium.Actors.Tests.Runtime;
 
 [Trait("Category", "Core")]

@@ -1,5 +1,3 @@
-using Iridium.Actors.Protocol;
-
 namespace Iridium.Actors.Tests.Runtime;
 
 /// <summary>What only a look into a runtime shows, or takes too much virtual time for the simulator.</summary>

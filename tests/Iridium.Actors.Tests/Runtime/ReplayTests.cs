@@ -67,7 +67,7 @@ public sealed class ReplayTests
 
         Assert.Equal(ProgramStatus.Completed, runtime.Execution.Status);
         Assert.Equal(
-            Engine.Current,
+            Iridium.Runtime.Execution.Engine.Current,
             JournalEntry.Parser.ParseFrom(runtime.TakeCommit(withSnapshot: false).Entry).Records.Single().EngineChanged
         );
     }

@@ -1,4 +1,3 @@
-using Iridium.Actors.Protocol;
 using Iridium.Palladium.Exchange;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Values;

@@ -1,12 +1,12 @@
 using System.Reflection;
-using Iridium.Actors.Activations;
-using Iridium.Actors.Events;
-using Iridium.Actors.Jobs;
-using Iridium.Actors.Membership;
-using Iridium.Actors.Node;
-using Iridium.Actors.RateLimits;
-using Iridium.Actors.Routing;
-using Iridium.Actors.Store;
+using Iridium.Actors.Engine.Activations;
+using Iridium.Actors.Engine.Jobs;
+using Iridium.Actors.Engine.Membership;
+using Iridium.Actors.Engine.Node;
+using Iridium.Actors.Engine.Routing;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Features.Events;
+using Iridium.Actors.Features.RateLimits;
 
 namespace Iridium.Actors.Tests.Simulator;
 

@@ -1,5 +1,6 @@
 using System.Text;
-using Iridium.Actors.Store;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Features.Events;
 
 namespace Iridium.Actors.Tests.Store;
 

@@ -1,4 +1,4 @@
-using Iridium.Actors.Store;
+using Iridium.Actors.Engine.Store;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Actors.Tests.Store;

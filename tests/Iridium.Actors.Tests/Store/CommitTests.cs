@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using Iridium.Actors.Store;
+using Iridium.Actors.Engine.Store;
 
 namespace Iridium.Actors.Tests.Store;
 
@@ -15,7 +15,7 @@ public sealed class CommitTests : StoreTest
         {
             Status = ProgramStatus.Stalled,
             Owner = -7,
-            WakeAt = Actors.Store.Sql.StoredTime.Truncate(DateTimeOffset.MaxValue),
+            WakeAt = Engine.Store.Sql.StoredTime.Truncate(DateTimeOffset.MaxValue),
             EndedAt = Now,
             ExitCode = -1,
             Restarts = 2,

@@ -1,4 +1,5 @@
-using Iridium.Actors.Store;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Features.Archives;
 using Iridium.Tests;
 
 namespace Iridium.Actors.Tests.Store;

@@ -1,4 +1,4 @@
-using Iridium.Actors.Store;
+using Iridium.Actors.Engine.Store;
 
 namespace Iridium.Actors.Tests.Store;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
-using Iridium.Actors.Store;
+using Iridium.Actors.Engine.Store;
 
 namespace Iridium.Actors.Tests.Store;
 

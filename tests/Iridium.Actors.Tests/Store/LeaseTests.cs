@@ -1,5 +1,5 @@
-using Iridium.Actors.Membership;
-using Iridium.Actors.Store;
+using Iridium.Actors.Engine.Membership;
+using Iridium.Actors.Engine.Store;
 
 namespace Iridium.Actors.Tests.Store;
 
@@ -179,7 +179,7 @@ public sealed class LeaseTests : StoreTest
                 1
             )} WHERE id = 1;
             SELECT pg_advisory_xact_lock('iridium_store'::regclass::integer, {(int)
-                Actors.Store.Sql.AdvisoryLock.Members})
+                Engine.Store.Sql.AdvisoryLock.Members})
             """
         );
 

@@ -1,4 +1,4 @@
-using Iridium.Actors.Store.Sql;
+using Iridium.Actors.Engine.Store.Sql;
 using Npgsql;
 
 namespace Iridium.Actors.Tests.Store;

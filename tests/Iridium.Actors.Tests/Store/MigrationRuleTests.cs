@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Iridium.Actors.Store.Sql;
+using Iridium.Actors.Engine.Store.Sql;
 
 namespace Iridium.Actors.Tests.Store;
 

@@ -1,11 +1,11 @@
 using Akka.Actor;
 using Google.Protobuf;
-using Iridium.Actors.Activations;
-using Iridium.Actors.Membership;
-using Iridium.Actors.Node;
-using Iridium.Actors.Protocol;
-using Iridium.Actors.Store;
-using Iridium.Actors.Store.Sql;
+using Iridium.Actors.Engine.Activations;
+using Iridium.Actors.Engine.Membership;
+using Iridium.Actors.Engine.Node;
+using Iridium.Actors.Engine.Protocol;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Store.Sql;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Iridium.Actors.Tests.Store;
@@ -140,7 +140,7 @@ public sealed class NextReleaseTests : IDisposable
 
         Assert.Equal(2, await old.Call<int>("add", 1));
         Assert.True(await old.DescribeAsync() is { Version: 1, Rejection: null });
-        var creation = new Actors.Routing.PendingRequest(
+        var creation = new Engine.Routing.PendingRequest(
             ProgramId.Create(Id.Tenant, "counter", "new"),
             new Invoke("", [], CallMode.Call)
         )
@@ -208,7 +208,7 @@ public sealed class NextReleaseTests : IDisposable
         ProgramRecord row = (await store.FindProgramAsync(Id))!;
         StoredProgram stored = await store.History.LoadAsync(row.Instance);
         ProgramSnapshot state = ProgramSnapshot.Parser.ParseFrom(stored.Snapshot!.Value.Data.Span);
-        state.Identity.Engine = new Engine { Version = "9.0.0", Level = level };
+        state.Identity.Engine = new() { Version = "9.0.0", Level = level };
         var entry = new JournalEntry { Records = { new JournalRecord { EngineChanged = state.Identity.Engine } } };
         byte[]? snapshot = null;
         switch (change)

@@ -1,5 +1,6 @@
-using Iridium.Actors.Store;
-using Iridium.Actors.Store.Sql;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Events;
 using Microsoft.Extensions.Logging.Abstractions;
 using SQLitePCL;
 

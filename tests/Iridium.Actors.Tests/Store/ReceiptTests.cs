@@ -1,4 +1,5 @@
-using Iridium.Actors.Store;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Features.Events;
 using Iridium.Tests;
 
 namespace Iridium.Actors.Tests.Store;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
-using Iridium.Actors.Protocol;
-using Iridium.Actors.Routing;
+using Iridium.Actors.Engine.Routing;
 using Iridium.Palladium;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;

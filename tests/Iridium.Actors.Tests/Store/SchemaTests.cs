@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
-using Iridium.Actors.Store;
-using Iridium.Actors.Store.Sql;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Store.Sql;
 
 namespace Iridium.Actors.Tests.Store;
 

@@ -1,5 +1,5 @@
-using Iridium.Actors.Store;
-using Iridium.Actors.Store.Sql;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Store.Sql;
 
 namespace Iridium.Actors.Tests.Store;
 

@@ -1,4 +1,5 @@
-using Iridium.Actors.Store;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Features.Events;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Iridium.Actors.Tests.Store;
@@ -6,6 +7,7 @@ namespace Iridium.Actors.Tests.Store;
 /// <summary>
 /// The base of the store's contract tests, which run on SQLite, and on PostgreSQL under <c>scripts/postgres</c>.
 /// </summary>
+[Trait("Contract", "Store")]
 public abstract class StoreTest : IAsyncLifetime
 {
     protected const string Tenant = "acme";

@@ -1,5 +1,3 @@
-using Iridium.Actors.Store;
-
 namespace Iridium.Actors.Tests.Store;
 
 [Trait("Category", "Core")]

@@ -1,5 +1,6 @@
 using Iridium.Actors.Tests.Runtime;
 using Iridium.Palladium.Exchange;
+using Iridium.Runtime.Deployments;
 using Iridium.Vm.Execution;
 using Xunit.Abstractions;
 

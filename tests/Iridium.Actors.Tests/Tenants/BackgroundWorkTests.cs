@@ -1,9 +1,8 @@
 using System.Collections.Concurrent;
-using Iridium.Actors.Diagnostics;
-using Iridium.Actors.Operations;
-using Iridium.Actors.Store;
-using Iridium.Actors.Store.Sql;
-using Iridium.Actors.Tenants;
+using Iridium.Actors.Engine.Diagnostics;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Engine.Tenants;
 using Iridium.Tests;
 
 namespace Iridium.Actors.Tests.Tenants;

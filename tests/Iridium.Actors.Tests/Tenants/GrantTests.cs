@@ -98,7 +98,7 @@ public sealed class GrantTests : IDisposable
 
         foreach (TestNode node in (TestNode[])[stored, other])
         {
-            Iridium.Actors.Tenants.Tenant tenant = await node.Services.Tenants.GetAsync("acme");
+            Iridium.Actors.Engine.Tenants.Tenant tenant = await node.Services.Tenants.GetAsync("acme");
             Assert.Equal((TenantIsolation.Parse("shared:free"), grants), (tenant.Isolation, tenant.Grants));
         }
         await stored.Tenants.SetIsolationAsync("acme", null);

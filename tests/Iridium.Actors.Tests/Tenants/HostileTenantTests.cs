@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
-using Iridium.Actors.Store;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Features.Debugger;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.Tests.Tenants;
@@ -43,7 +44,7 @@ public sealed class HostileTenantTests : IDisposable
         var faults = new FaultyStore();
         var never = new TaskCompletionSource();
         faults.Before = operation =>
-            operation.Name == nameof(Actors.Store.InboxTable.ScanAsync) && !operation.Mentions("victim")
+            operation.Name == nameof(Features.Events.InboxTable.ScanAsync) && !operation.Mentions("victim")
                 ? never.Task
                 : Task.CompletedTask;
         await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>

@@ -1,5 +1,5 @@
-using Iridium.Actors.Tenants;
-using static Iridium.Actors.Tenants.MemoryBudget;
+using Iridium.Actors.Engine.Tenants;
+using static Iridium.Actors.Engine.Tenants.MemoryBudget;
 
 namespace Iridium.Actors.Tests.Tenants;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Iridium.Actors.Tenants;
+using Iridium.Actors.Engine.Tenants;
 using Iridium.Actors.Tests.Workers;
 using Iridium.Vm.Image;
 

@@ -1,5 +1,5 @@
-using Iridium.Actors.Diagnostics;
-using Iridium.Actors.Tenants;
+using Iridium.Actors.Engine.Diagnostics;
+using Iridium.Actors.Engine.Tenants;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Actors.Tests.Tenants;

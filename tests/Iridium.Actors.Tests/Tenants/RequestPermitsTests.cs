@@ -1,7 +1,7 @@
-using Iridium.Actors.Diagnostics;
-using Iridium.Actors.Tenants;
+using Iridium.Actors.Engine.Diagnostics;
+using Iridium.Actors.Engine.Tenants;
 using Microsoft.Extensions.Time.Testing;
-using static Iridium.Actors.Tenants.RequestPermits;
+using static Iridium.Actors.Engine.Tenants.RequestPermits;
 
 namespace Iridium.Actors.Tests.Tenants;
 

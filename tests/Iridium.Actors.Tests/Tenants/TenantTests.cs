@@ -1,5 +1,4 @@
-using Iridium.Actors.Protocol;
-using Iridium.Actors.Routing;
+using Iridium.Actors.Engine.Routing;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.Tests.Tenants;

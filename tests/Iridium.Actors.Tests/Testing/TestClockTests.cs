@@ -3,8 +3,8 @@ using System.Diagnostics;
 using Akka.Cluster.Hosting;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
-using Iridium.Actors.Node;
-using Iridium.Actors.Store;
+using Iridium.Actors.Engine.Node;
+using Iridium.Actors.Engine.Store;
 using Iridium.Palladium;
 using Iridium.Testing;
 using Microsoft.Extensions.DependencyInjection;
@@ -441,7 +441,7 @@ public sealed class TestClockTests(ITestOutputHelper output) : IAsyncLifetime
     {
         foreach (string name in names)
         {
-            var release = new Actors.Protocol.Release(name);
+            var release = new Engine.Protocol.Release(name);
             await Node.Transmitter.SendToNodeAsync(
                 Node.Alias,
                 ProgramId.DefaultTenant,

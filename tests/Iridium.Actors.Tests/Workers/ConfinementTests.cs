@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text.RegularExpressions;
-using Iridium.Actors.Workers;
+using Iridium.Actors.Engine.Workers;
 using Iridium.Runtime;
 using Iridium.Runtime.Confinement;
 

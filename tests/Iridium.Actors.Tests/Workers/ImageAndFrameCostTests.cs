@@ -1,5 +1,5 @@
 using System.IO.Pipelines;
-using Iridium.Actors.Workers;
+using Iridium.Actors.Engine.Workers;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
 using Iridium.Vm.Image;

@@ -1,4 +1,4 @@
-using Iridium.Actors.Workers;
+using Iridium.Actors.Engine.Workers;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Iridium.Actors.Tests.Workers;
@@ -47,7 +47,7 @@ public sealed class LostWorkerTests
     public void A_worker_that_was_created_before_a_failed_start_does_not_make_the_node_ready()
     {
         using var pool = new WorkerPool(new(), new(), 1 << 30, NullLogger.Instance, NodeEnvironment.Default);
-        var ready = new WorkerReady(Engine.Current.ToText(), null);
+        var ready = new WorkerReady(Iridium.Runtime.Execution.Engine.Current.ToText(), null);
         int before = pool.FailedStarts;
         pool.Fail(new Worker(1 << 20), "its files are gone");
 

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using Iridium.Actors.Tests.Workers;
 
 /// <summary>Runs in a real worker that has this assembly as its startup hook. .NET requires this type's name.</summary>
 internal static class StartupHook

@@ -1,5 +1,5 @@
 using Akka.Actor;
-using Iridium.Actors.Workers;
+using Iridium.Actors.Engine.Workers;
 using Iridium.Palladium;
 using Iridium.Runtime;
 using Microsoft.Extensions.Logging.Abstractions;

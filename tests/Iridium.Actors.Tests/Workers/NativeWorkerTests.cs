@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.Versioning;
-using Iridium.Actors.Workers;
+using Iridium.Actors.Engine.Workers;
 using Iridium.Runtime;
 
 namespace Iridium.Actors.Tests.Workers;

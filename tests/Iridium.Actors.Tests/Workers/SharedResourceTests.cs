@@ -1,9 +1,8 @@
 using System.Diagnostics;
-using Iridium.Actors.Activations;
-using Iridium.Actors.Protocol;
-using Iridium.Actors.Routing;
-using Iridium.Actors.Store;
-using Iridium.Actors.Tenants;
+using Iridium.Actors.Engine.Activations;
+using Iridium.Actors.Engine.Routing;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Tenants;
 
 namespace Iridium.Actors.Tests.Workers;
 

@@ -35,8 +35,8 @@ public sealed class WireFormatTests
             answers.Intersect([
                 typeof(Blob),
                 typeof(Template),
-                typeof(Actors.Protocol.LargeBody),
-                typeof(Actors.Workers.WorkerLost),
+                typeof(Engine.Protocol.LargeBody),
+                typeof(Engine.Workers.WorkerLost),
             ])
         );
     }

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Diagnostics;
 using System.IO.Pipelines;
-using Iridium.Actors.Workers;
+using Iridium.Actors.Engine.Workers;
 using Iridium.Runtime.Wire;
 
 namespace Iridium.Actors.Tests.Workers;

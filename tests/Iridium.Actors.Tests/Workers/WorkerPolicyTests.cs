@@ -1,4 +1,4 @@
-using Iridium.Actors.Workers;
+using Iridium.Actors.Engine.Workers;
 
 namespace Iridium.Actors.Tests.Workers;
 

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Iridium.Actors.Workers;
+using Iridium.Actors.Engine.Workers;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Iridium.Actors.Tests.Workers;

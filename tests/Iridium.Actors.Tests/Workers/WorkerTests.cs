@@ -229,7 +229,7 @@ public sealed class WorkerTests
     public async Task A_node_that_requires_confinement_rejects_a_worker_without_it()
     {
         await using TestNode node = await WorkerNode.StartAsync();
-        var unconfined = new WorkerReady(Engine.Current.ToText(), "this is a test");
+        var unconfined = new WorkerReady(Iridium.Runtime.Execution.Engine.Current.ToText(), "this is a test");
 
         Assert.Null(node.Services.Workers.FindObjection(unconfined));
         Assert.Contains(

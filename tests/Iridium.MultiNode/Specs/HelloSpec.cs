@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.TestKit;
 using Iridium.Actors;
-using Iridium.Actors.Membership;
-using Iridium.Actors.Protocol;
+using Iridium.Actors.Engine.Membership;
+using Iridium.Actors.Engine.Protocol;
 
 namespace Iridium.MultiNode.Specs;
 

@@ -2,7 +2,8 @@ using System.Net;
 using Akka.Actor;
 using Akka.Remote.Transport;
 using Iridium.Actors;
-using Iridium.Actors.Membership;
+using Iridium.Actors.Engine.Membership;
+using Iridium.Actors.Engine.Protocol;
 
 namespace Iridium.MultiNode.Specs;
 

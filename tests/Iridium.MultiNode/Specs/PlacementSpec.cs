@@ -1,6 +1,6 @@
 using Iridium.Actors;
-using Iridium.Actors.Membership;
-using Iridium.Actors.Routing;
+using Iridium.Actors.Engine.Membership;
+using Iridium.Actors.Engine.Routing;
 
 namespace Iridium.MultiNode.Specs;
 
@@ -118,7 +118,9 @@ public sealed class PlacementSpec : MultiNodeSpec
 
         int share = counters[20..]
             .Count(counter =>
-                Actors.Routing.Rendezvous.HomeOf(counter.Id, first.Services.Membership.View.Nodes)!.Profile.Alias == "b"
+                Iridium
+                    .Actors.Engine.Routing.Rendezvous.HomeOf(counter.Id, first.Services.Membership.View.Nodes)!
+                    .Profile.Alias == "b"
             );
         Assert.InRange(share, 5, 15);
         await TestNode.Until(() => first.Services.Memory.Programs == counters.Length - share);

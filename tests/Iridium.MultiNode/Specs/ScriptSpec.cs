@@ -1,6 +1,8 @@
 using Akka.Actor;
 using Akka.Remote.Transport;
 using Iridium.Actors;
+using Iridium.Actors.Engine.Membership;
+using Iridium.Actors.Engine.Protocol;
 
 namespace Iridium.MultiNode.Specs;
 

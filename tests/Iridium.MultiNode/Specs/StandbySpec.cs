@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Iridium.Actors;
-using Iridium.Actors.Operations;
 
 namespace Iridium.MultiNode.Specs;
 

@@ -5,7 +5,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
 using Iridium.Actors;
-using Iridium.Actors.HostModules;
+using Iridium.Actors.Features.HttpRequests;
 using Iridium.Node.Endpoints;
 using Iridium.Node.Operations;
 using Iridium.Palladium;

@@ -3,7 +3,7 @@ using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Iridium.Actors;
-using Iridium.Actors.Tenants;
+using Iridium.Actors.Engine.Tenants;
 using Iridium.Dashboard.Web;
 using static Iridium.Node.Tests.Dashboard.BillingHost;
 

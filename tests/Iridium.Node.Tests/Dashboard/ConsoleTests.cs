@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.RegularExpressions;
 using Iridium.Actors;
-using Iridium.Actors.Store;
+using Iridium.Actors.Features.Runs;
 using Iridium.Dashboard.Pages;
 
 namespace Iridium.Node.Tests.Dashboard;

@@ -1,5 +1,5 @@
 using Iridium.Actors;
-using Iridium.Actors.Store;
+using Iridium.Actors.Engine.Store;
 using Iridium.Palladium;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Security.Claims;
 using Akka.Hosting;
 using Iridium.Actors;
-using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Engine.Diagnostics;
 using Iridium.AspNetCore;
 using Iridium.Dashboard;
 using Microsoft.AspNetCore.Builder;

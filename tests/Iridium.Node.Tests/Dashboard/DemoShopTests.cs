@@ -33,7 +33,7 @@ public sealed class DemoShopTests : IAsyncLifetime
     {
         IridiumClient shop = _host.Acme.ForTenant("shop");
         using var patience = new CancellationTokenSource(3 * Daemon.Patience);
-        var cluster = _host.Services.GetRequiredService<Iridium.Actors.Operations.IridiumCluster>();
+        var cluster = _host.Services.GetRequiredService<Iridium.Actors.Client.IridiumCluster>();
         Assert.Equal(120, await new DemoShop(LateReplies.Of<IIridiumAdmin>(shop), cluster, patience.Token).OpenAsync());
         var failed = new ProgramQuery { Deployment = "shipping", Status = ProgramStatus.Failed };
         await Poll.UntilAsync(async () => await shop.CountProgramsAsync(failed) == 20 && _log.Count("Shipped") == 100);

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Text.RegularExpressions;
 using Iridium.Actors;
-using Iridium.Actors.Operations;
-using Iridium.Actors.Store;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Features.Events;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Iridium.Node.Tests.Dashboard;

@@ -1,4 +1,5 @@
 using Iridium.Actors;
+using Iridium.Actors.Engine.Store;
 
 namespace Iridium.Node.Tests.Dashboard;
 

@@ -1,4 +1,6 @@
 using Iridium.Actors;
+using Iridium.Actors.Engine.Membership;
+using Iridium.Actors.Engine.Protocol;
 
 namespace Iridium.Tests;
 

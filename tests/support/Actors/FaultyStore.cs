@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using Iridium.Actors;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Hosting;
-using Iridium.Actors.Store;
-using Iridium.Actors.Store.Sql;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 

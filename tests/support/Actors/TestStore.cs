@@ -43,7 +43,7 @@ internal sealed class TestStore : IDisposable
 
     /// <summary>Returns a time as SQL.</summary>
     public static string Time(DateTimeOffset time) =>
-        IsPostgreSql ? $"TIMESTAMPTZ '{time:O}'" : $"{Iridium.Actors.Store.Sql.StoredTime.TicksOf(time)}";
+        IsPostgreSql ? $"TIMESTAMPTZ '{time:O}'" : $"{Iridium.Actors.Engine.Store.Sql.StoredTime.TicksOf(time)}";
 
     /// <summary>Returns a time, in seconds since 1970, as SQL.</summary>
     public static string Time(long seconds) => Time(DateTimeOffset.FromUnixTimeSeconds(seconds));

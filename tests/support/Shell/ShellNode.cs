@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
 using Iridium.Actors;
+using Iridium.Actors.Client;
 using Iridium.Node.Client;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;

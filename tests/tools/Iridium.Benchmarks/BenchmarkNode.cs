@@ -2,7 +2,8 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Hosting;
 using Iridium.Actors;
-using Iridium.Actors.Operations;
+using Iridium.Actors.Client;
+using Iridium.Actors.Engine.Activations;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 

@@ -1,6 +1,6 @@
 using Iridium.Actors;
 using Iridium.Palladium;
-using Iridium.Runtime.Programs;
+using Iridium.Runtime.Execution;
 using Iridium.Runtime.Protocol;
 using Iridium.Runtime.Wire;
 using Iridium.Runtime.Workers;

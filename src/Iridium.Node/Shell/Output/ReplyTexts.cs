@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Iridium.Actors;
+using Iridium.Actors.Engine.Protocol;
 using Iridium.Node.Text;
 using Iridium.Palladium;
 
@@ -28,7 +29,7 @@ internal static class ReplyTexts
     public static ImmutableArray<ScreenLine> TimedOut(ShellRequest request, TimeSpan timeout) =>
         Bad(
             request is ShellRequest.JoinCluster
-                ? Texts.JoinFailure
+                ? Texts.CouldNotJoin
                 : $"The command timed out after {timeout.TotalSeconds:0.###} s. "
                     + "It may still take effect; check with !ps."
         );
@@ -37,7 +38,7 @@ internal static class ReplyTexts
     private static string MessageOf(Exception error) =>
         error switch
         {
-            JoinFailedException failed => $"{Texts.JoinFailure}\n{Texts.JoinFailed(failed.Reason, failed.Detail)}",
+            JoinFailedException failed => $"{Texts.CouldNotJoin}\n{Texts.JoinFailed(failed.Reason, failed.Detail)}",
             ProgramNotFoundException => $"{error.Message} !ps lists the programs.",
             NodeUnavailableException => $"{error.Message} !cluster_members lists the nodes.",
             UncaughtException { Traceback.Length: > 0 } uncaught => uncaught.Traceback.TrimEnd(),

@@ -1,4 +1,6 @@
 using Iridium.Actors;
+using Iridium.Actors.Engine.Membership;
+using Iridium.Actors.Engine.Protocol;
 using Iridium.Node.Text;
 using Iridium.Vm.Execution;
 
@@ -19,7 +21,7 @@ internal static class Texts
     public const string ClusterStarted = "Started cluster server!";
     public const string JoinAttempt = "Attempting to join cluster...";
     public const string JoinSuccess = "Connected to cluster!";
-    public const string JoinFailure = "Could not connect to cluster!";
+    public const string CouldNotJoin = "Could not connect to cluster!";
     public const string KnownNodes = "Listing Known Nodes:";
     public const string Registers = "Listing registers and all contents:";
     public const string Program = "Listing instructions currently in VM's program vector:";
@@ -57,21 +59,20 @@ internal static class Texts
     public static string JoinFailed(JoinFailure reason, string detail) =>
         reason switch
         {
-            Actors.JoinFailure.AliasTaken =>
-                $"The alias is taken by {detail}. Start this node with another --node-alias.",
-            Actors.JoinFailure.NoCluster => $"{detail} is not in a cluster yet. Type !start_cluster there first.",
-            Actors.JoinFailure.InvalidAlias => $"This node's alias is invalid. Use {AliasRule}",
-            Actors.JoinFailure.TimedOut =>
+            JoinFailure.AliasTaken => $"The alias is taken by {detail}. Start this node with another --node-alias.",
+            JoinFailure.NoCluster => $"{detail} is not in a cluster yet. Type !start_cluster there first.",
+            JoinFailure.InvalidAlias => $"This node's alias is invalid. Use {AliasRule}",
+            JoinFailure.TimedOut =>
                 $"No reply from {detail}. Check that a node is running there, and use the address that its "
                     + $"!start_cluster printed.",
-            Actors.JoinFailure.CannotConnect => $"No connection to {detail}.",
-            Actors.JoinFailure.AlreadyMember => "This node is already in a cluster. !cluster_members lists the nodes.",
-            Actors.JoinFailure.InvalidEndpoint =>
+            JoinFailure.CannotConnect => $"No connection to {detail}.",
+            JoinFailure.AlreadyMember => "This node is already in a cluster. !cluster_members lists the nodes.",
+            JoinFailure.InvalidEndpoint =>
                 $"{detail} is not another node's address. !start_cluster on the other node prints the address to join.",
-            Actors.JoinFailure.NoEndpoint => "This node was started without a cluster endpoint.",
-            Actors.JoinFailure.Leaving => $"{detail} is leaving its cluster.",
-            Actors.JoinFailure.Busy => "This node is already joining a cluster.",
-            Actors.JoinFailure.StoreInUse => $"This node's store is in use by {detail}, which could not be joined. "
+            JoinFailure.NoEndpoint => "This node was started without a cluster endpoint.",
+            JoinFailure.Leaving => $"{detail} is leaving its cluster.",
+            JoinFailure.Busy => "This node is already joining a cluster.",
+            JoinFailure.StoreInUse => $"This node's store is in use by {detail}, which could not be joined. "
                 + "Stop that node's cluster, or start this node with another --store.",
             _ => $"Unknown reason {reason:D}: {detail}",
         };

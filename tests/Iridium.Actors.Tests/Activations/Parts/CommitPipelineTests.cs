@@ -1,4 +1,4 @@
-using Iridium.Actors.Activations;
+using Iridium.Actors.Engine.Activations;
 
 namespace Iridium.Actors.Tests.Activations.Parts;
 

@@ -1,4 +1,4 @@
-using Iridium.Actors.Tenants;
+using Iridium.Actors.Engine.Tenants;
 
 namespace Iridium.Actors.Tests.Activations.Parts;
 

@@ -1,5 +1,5 @@
-using Iridium.Actors.Protocol;
-using Iridium.Actors.Routing;
+using Iridium.Actors.Engine.Protocol;
+using Iridium.Actors.Engine.Routing;
 
 namespace Iridium.Actors.Tests.Activations.Parts;
 

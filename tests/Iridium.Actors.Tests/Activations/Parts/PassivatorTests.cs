@@ -1,5 +1,5 @@
-using Iridium.Actors.Activations;
-using Iridium.Actors.Protocol;
+using Iridium.Actors.Engine.Activations;
+using Iridium.Actors.Engine.Protocol;
 
 namespace Iridium.Actors.Tests.Activations.Parts;
 

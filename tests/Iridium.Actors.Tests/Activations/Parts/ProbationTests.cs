@@ -1,5 +1,5 @@
-using Iridium.Actors.Activations;
-using Iridium.Actors.Store;
+using Iridium.Actors.Engine.Activations;
+using Iridium.Actors.Engine.Store;
 
 namespace Iridium.Actors.Tests.Activations.Parts;
 

@@ -1,4 +1,4 @@
-using Iridium.Actors.Protocol;
+using Iridium.Actors.Engine.Protocol;
 
 namespace Iridium.Actors.Tests.Activations.Parts;
 

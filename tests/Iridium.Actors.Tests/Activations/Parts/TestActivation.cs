@@ -1,8 +1,8 @@
 using System.Reflection;
-using Iridium.Actors.Activations;
-using Iridium.Actors.Routing;
-using Iridium.Actors.Store;
-using Iridium.Actors.Tenants;
+using Iridium.Actors.Engine.Activations;
+using Iridium.Actors.Engine.Routing;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Tenants;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Iridium.Actors.Tests.Activations.Parts;

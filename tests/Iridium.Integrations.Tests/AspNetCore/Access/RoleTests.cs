@@ -96,7 +96,7 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
     {
         const string Problem = "The setting 'TO' is ada@example.com";
         await app.Client.ForTenant("behind").DeployAsync("lagging", new ProgramSource("pass", "lagging.py"));
-        (_, Actors.Store.ProgramStore store) = await app.Client.Context.GetStoreAsync(default);
+        (_, Iridium.Actors.Engine.Store.ProgramStore store) = await app.Client.Context.GetStoreAsync(default);
         await store.Database.ExecuteAsync(
             "test",
             $"UPDATE iridium_deployment SET recipe_problem = {Problem:encoded} WHERE name = 'lagging'"

@@ -1,7 +1,7 @@
 using System.IO.Pipelines;
-using Iridium.Actors.Diagnostics;
-using Iridium.Actors.Routing;
-using Iridium.Actors.Tenants;
+using Iridium.Actors.Engine.Diagnostics;
+using Iridium.Actors.Engine.Routing;
+using Iridium.Actors.Engine.Tenants;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Time.Testing;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Iridium.Actors;
-using Iridium.Actors.Operations;
+using Iridium.Actors.Client;
+using Iridium.Actors.Engine.Activations;
 using Iridium.Palladium;
 
 namespace Iridium.Benchmarks.Durable;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 using Iridium.Actors;
-using Iridium.Actors.Operations;
+using Iridium.Actors.Client;
 using Iridium.Benchmarks.Calls;
 using Iridium.Palladium;
 

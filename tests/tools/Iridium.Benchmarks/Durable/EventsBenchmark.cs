@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Iridium.Actors;
+using Iridium.Actors.Engine.Activations;
 
 namespace Iridium.Benchmarks.Durable;
 

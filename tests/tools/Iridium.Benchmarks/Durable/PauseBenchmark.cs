@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Iridium.Actors;
-using Iridium.Actors.Store;
+using Iridium.Actors.Engine.Store;
 
 namespace Iridium.Benchmarks.Durable;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Iridium.Actors;
-using Iridium.Actors.Operations;
+using Iridium.Actors.Client;
 using Iridium.Palladium;
 
 namespace Iridium.Benchmarks.Durable;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Iridium.Actors;
+using Iridium.Actors.Engine.Activations;
 
 namespace Iridium.Benchmarks.Durable;
 

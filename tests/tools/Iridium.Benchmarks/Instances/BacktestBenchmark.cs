@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Iridium.Actors;
-using Iridium.Actors.Operations;
+using Iridium.Actors.Client;
+using Iridium.Actors.Features.Deployments;
 using Iridium.Benchmarks.Durable;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Akka.Hosting;
 using Iridium.Actors;
-using Iridium.Actors.Operations;
+using Iridium.Actors.Client;
 using Iridium.Benchmarks.Durable;
 using Iridium.Dashboard;
 using Microsoft.AspNetCore.Builder;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Iridium.Actors;
-using Iridium.Actors.Operations;
+using Iridium.Actors.Client;
 using Iridium.Benchmarks.Durable;
 
 namespace Iridium.Benchmarks.Operations;

@@ -1,5 +1,5 @@
 using System.Text;
-using Iridium.Actors.Operations;
+using Iridium.Actors.Client;
 using Iridium.Palladium;
 
 namespace Iridium.Simulator.Scenarios;

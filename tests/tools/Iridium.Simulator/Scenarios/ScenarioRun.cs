@@ -1,4 +1,4 @@
-using Iridium.Actors.Operations;
+using Iridium.Actors.Client;
 using Iridium.Simulator.Workloads;
 using Iridium.Simulator.World;
 using Iridium.Vm.Assembly;

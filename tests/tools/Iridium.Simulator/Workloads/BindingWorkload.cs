@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Iridium.Actors.Operations;
+using Iridium.Actors.Client;
 using Iridium.Simulator.World;
 
 namespace Iridium.Simulator.Workloads;

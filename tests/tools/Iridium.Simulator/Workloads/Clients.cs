@@ -1,4 +1,4 @@
-using Iridium.Actors.Operations;
+using Iridium.Actors.Client;
 using Iridium.Simulator.World;
 
 namespace Iridium.Simulator.Workloads;

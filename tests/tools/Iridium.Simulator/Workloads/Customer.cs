@@ -1,4 +1,5 @@
-using Iridium.Actors.Operations;
+using Iridium.Actors.Client;
+using Iridium.Actors.Features.Deployments;
 using Iridium.Simulator.Model;
 using Iridium.Simulator.World;
 

@@ -1,4 +1,5 @@
-using Iridium.Actors.Operations;
+using Iridium.Actors.Client;
+using Iridium.Actors.Features.Deployments;
 using Iridium.Palladium;
 using Iridium.Simulator.World;
 

@@ -1,5 +1,6 @@
-using Iridium.Actors.Operations;
-using Iridium.Runtime.Programs;
+using Iridium.Actors.Client;
+using Iridium.Actors.Features.Links;
+using Iridium.Runtime.Execution;
 using Iridium.Simulator.World;
 
 namespace Iridium.Simulator.Workloads;

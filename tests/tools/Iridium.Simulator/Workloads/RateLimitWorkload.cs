@@ -1,4 +1,4 @@
-using Iridium.Actors.Operations;
+using Iridium.Actors.Features.RateLimits;
 using Iridium.Simulator.World;
 
 namespace Iridium.Simulator.Workloads;

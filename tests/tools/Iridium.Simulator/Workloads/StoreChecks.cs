@@ -1,3 +1,4 @@
+using Iridium.Actors.Engine.Store;
 using Iridium.Simulator.World;
 
 namespace Iridium.Simulator.Workloads;

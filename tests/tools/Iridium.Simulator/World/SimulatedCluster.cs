@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Remote;
-using Iridium.Actors.Membership;
+using Iridium.Actors.Engine.Membership;
+using Iridium.Actors.Engine.Protocol;
 
 namespace Iridium.Simulator.World;
 

@@ -1,4 +1,4 @@
-using Iridium.Actors.Store.Sql;
+using Iridium.Actors.Engine.Store.Sql;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
 

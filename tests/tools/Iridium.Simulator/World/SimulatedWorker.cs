@@ -1,5 +1,5 @@
-using Iridium.Actors.Workers;
-using Iridium.Runtime.Programs;
+using Iridium.Actors.Engine.Workers;
+using Iridium.Runtime.Execution;
 using Iridium.Runtime.Workers;
 using Iridium.Vm.Execution;
 

@@ -1,0 +1,85 @@
+namespace Iridium.Actors.Engine.Routing;
+
+/// <summary>The world of a <see cref="RelayMachine"/>. No method blocks or calls the machine back.</summary>
+internal interface IRelayHost
+{
+    /// <summary>Whether there is a node that this one reaches only through the store.</summary>
+    bool HasPeers { get; }
+
+    /// <summary>
+    /// Delivers and deletes a page of this node's messages, and calls <see cref="RelayMachine.OnPolled"/> even if that
+    /// fails.
+    /// </summary>
+    void Poll();
+
+    /// <summary>Calls <see cref="RelayMachine.OnPollDue"/> after a delay. It replaces the last one.</summary>
+    void SchedulePoll(TimeSpan delay);
+}
+
+/// <summary>
+/// Decides when a node looks for the messages that others have left in the store, and how much it may have waiting to
+/// be written. It has no I/O, clock or threads.
+/// </summary>
+/// <remarks>
+/// It polls, because PostgreSQL's <c>LISTEN</c> does not work through PgBouncer in transaction mode. A node without
+/// relayed peers does not poll at all.
+/// </remarks>
+internal sealed class RelayMachine(IRelayHost host)
+{
+    /// <summary>The pause after a message, when another is likely. Each empty poll doubles it.</summary>
+    public static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>An idle node reads ten times a second, and a first message waits for half of this on average.</summary>
+    public static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>
+    /// A tenant's further messages are dropped while this much waits to be written. Their senders repeat them, so a
+    /// slow store would otherwise fill the node's memory with copies.
+    /// </summary>
+    public const int MaxUnwrittenBytes = 8 << 20;
+
+    private readonly Dictionary<string, long> _unwrittenBytes = [];
+    private TimeSpan _pause = MinPause;
+    private bool _isPolling;
+
+    /// <summary>Call it also when the peers have changed.</summary>
+    public void OnPollDue()
+    {
+        if (_isPolling || !host.HasPeers)
+            return;
+        _isPolling = true;
+        host.Poll();
+    }
+
+    public void OnPolled(bool hasMessages)
+    {
+        Invariant.Require(_isPolling, "Messages are read on request.");
+        _isPolling = false;
+        if (hasMessages)
+        {
+            _pause = MinPause;
+            OnPollDue();
+            return;
+        }
+        host.SchedulePoll(_pause);
+        _pause = 2 * _pause < MaxPause ? 2 * _pause : MaxPause;
+    }
+
+    /// <summary>Returns whether a tenant's next message may be written.</summary>
+    public bool HasRoom(string tenant) => _unwrittenBytes.GetValueOrDefault(tenant) < MaxUnwrittenBytes;
+
+    public void OnWriting(string tenant, int bytes) =>
+        _unwrittenBytes[tenant] = _unwrittenBytes.GetValueOrDefault(tenant) + bytes;
+
+    /// <summary>A write has ended, or has failed.</summary>
+    public void OnWritten(string tenant, int bytes)
+    {
+        _unwrittenBytes[tenant] -= bytes;
+        if (_unwrittenBytes[tenant] == 0)
+            _unwrittenBytes.Remove(tenant);
+        // Putting off a poll that is near would starve the reader while writes keep ending.
+        if (_pause > 2 * MinPause && !_isPolling)
+            host.SchedulePoll(MinPause);
+        _pause = MinPause;
+    }
+}

@@ -1,0 +1,105 @@
+using Iridium.Actors.Engine.Diagnostics;
+using Iridium.Actors.Engine.Store.Sql;
+
+namespace Iridium.Actors.Engine.Store;
+
+/// <summary>
+/// Lets the operations of one kind that arrive while every lane is busy share the next transaction, so that a burst
+/// does not cost one each. It is thread-safe.
+/// </summary>
+/// <remarks>
+/// An operation never joins a transaction that has begun, so it sees every commit that preceded it. Tenants take turns,
+/// so a program that sends to thousands of new names delays another tenant's lookup by one transaction.
+/// </remarks>
+/// <param name="lanes">How many transactions run at once. With one, a tenant's operations keep their order.</param>
+/// <param name="run">Runs one transaction, and returns a result for each item.</param>
+internal sealed class Batcher<TItem, TResult>(SqlDatabase database, int lanes, Func<TItem[], Task<TResult[]>> run)
+{
+    /// <summary>Keeps a shared transaction short, because each of its operations waits for all the others.</summary>
+    private const int MaxBatch = 256;
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, Queue<Pending>> _waiting = [];
+
+    /// <summary>The keys of <see cref="_waiting"/>, in the order in which they are served.</summary>
+    private readonly Queue<string> _turns = [];
+    private int _busyLanes;
+
+    public Task<TResult> RunAsync(string tenant, TItem item)
+    {
+        var pending = new Pending(item);
+        lock (_gate)
+        {
+            if (!_waiting.TryGetValue(tenant, out Queue<Pending>? queue))
+            {
+                _waiting[tenant] = queue = [];
+                _turns.Enqueue(tenant);
+            }
+            queue.Enqueue(pending);
+            if (_busyLanes == lanes)
+                return pending.Task;
+            _busyLanes++;
+        }
+        _ = RunLaneAsync();
+        return pending.Task;
+    }
+
+    private async Task RunLaneAsync()
+    {
+        // A lane serves all tenants, so it must not wait for the permits of the one that has started it.
+        RequestMeter.Exempt();
+        while (TakeBatchOrFreeLane() is { } batch)
+            await RunBatchAsync(batch).ConfigureAwait(false);
+    }
+
+    private Pending[]? TakeBatchOrFreeLane()
+    {
+        lock (_gate)
+        {
+            List<Pending> batch = [];
+            while (batch.Count < MaxBatch && _turns.TryDequeue(out string? tenant))
+            {
+                Queue<Pending> queue = _waiting[tenant];
+                batch.Add(queue.Dequeue());
+                if (queue.Count > 0)
+                    _turns.Enqueue(tenant);
+                else
+                    _waiting.Remove(tenant);
+            }
+            if (batch.Count > 0)
+                return [.. batch];
+            _busyLanes--;
+            return null;
+        }
+    }
+
+    private async Task RunBatchAsync(Pending[] batch)
+    {
+        try
+        {
+            TResult[] results = await run(Array.ConvertAll(batch, pending => pending.Item)).ConfigureAwait(false);
+            foreach ((Pending pending, TResult result) in batch.Zip(results))
+                pending.SetResult(result);
+        }
+        catch (Exception error) when (batch.Length > 1 && !IsOutage(error))
+        {
+            // One damaged row must not fail the operations of other programs.
+            foreach (Pending pending in batch)
+                await RunBatchAsync([pending]).ConfigureAwait(false);
+        }
+        catch (Exception error)
+        {
+            foreach (Pending pending in batch)
+                pending.SetException(error);
+        }
+    }
+
+    private bool IsOutage(Exception error) =>
+        error is StoreUnavailableException && !database.IsRejection(error.InnerException);
+
+    private sealed class Pending(TItem item)
+        : TaskCompletionSource<TResult>(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        public TItem Item => item;
+    }
+}

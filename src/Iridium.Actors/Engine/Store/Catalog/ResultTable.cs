@@ -1,0 +1,148 @@
+using System.IO.Hashing;
+using System.Security.Cryptography;
+using Iridium.Actors.Engine.Store.Sql;
+
+namespace Iridium.Actors.Engine.Store;
+
+/// <summary>The retained results of calls.</summary>
+internal sealed class ResultTable(SqlDatabase database)
+{
+    /// <summary>Longer keys are stored as hashes, because PostgreSQL limits the size of an index entry.</summary>
+    public const int MaxKeyBytes = 256;
+
+    /// <summary>The results that one read returns have at most this size, unless there is only one.</summary>
+    public const int MaxReadBytes = 4 << 20;
+
+    /// <summary>
+    /// On SQLite, the sweep and the commits take turns, so a page must have more results than a batch of commits.
+    /// </summary>
+    private const int SweepPage = 4096;
+
+    // No encoded string starts with this byte.
+    private const byte HashMarker = 0xFE;
+
+    private static readonly byte[] EventKeyPrefix = EncodeKey($"{CallKey.Of(0, 0, EventRoute.KeyPrefix)}");
+
+    public static void Put(SqlTransaction transaction, long instance, StoredResult result)
+    {
+        var row = ResultRow.Of(instance, EncodeKey(result.Key), result.ExpiresAt, result.Data);
+        SqlText sequence = HistoryTables.LatestSequence(instance);
+        transaction.Add(
+            $"""
+            {Insert(instance, row, sequence)}
+            ON CONFLICT (tenant, instance, key) DO UPDATE SET expires_at = excluded.expires_at,
+                checksum = excluded.checksum,
+                data = excluded.data, sequence = excluded.sequence
+            """
+        );
+    }
+
+    /// <param name="sequence">That of the program's latest entry.</param>
+    public static SqlText Insert(long instance, ResultRow row, SqlText sequence)
+    {
+        SqlText tenant = Owned.TenantOf(instance);
+        bool isOfEvent = row.Key.AsSpan().StartsWith(EventKeyPrefix);
+        return $"""
+            INSERT INTO iridium_call (tenant, instance, key, expires_at, checksum, data, sequence, handled_at)
+            VALUES ({tenant}, {instance}, {row.Key}, {row.ExpiresAt}, {row.Checksum}, {row.Data}, {sequence},
+                CASE WHEN {isOfEvent} THEN {Db.Now} END)
+            """;
+    }
+
+    /// <summary>Deletes the results of old events. The inbox keeps those from running again.</summary>
+    public static void DeleteHandledBefore(SqlTransaction transaction, long instance, DateTimeOffset cutoff) =>
+        transaction.Add($"DELETE FROM iridium_call WHERE {Owned.By(instance)} AND handled_at < {cutoff}");
+
+    public static void Delete(SqlTransaction transaction, long instance, string key)
+    {
+        byte[] encoded = EncodeKey(key);
+        transaction.Add($"DELETE FROM iridium_call WHERE {Owned.By(instance)} AND key = {encoded}");
+    }
+
+    /// <summary>
+    /// Reads the retained result of each key. It is null if there is none, or if it had expired at
+    /// <paramref name="now"/>.
+    /// </summary>
+    /// <returns>
+    /// The results of the first keys, as far as they fit into <see cref="ResultTable.MaxReadBytes"/>.
+    /// </returns>
+    public async Task<StoredResult?[]> FindAllAsync(long instance, IReadOnlyList<string> keys, DateTimeOffset now)
+    {
+        SqlQuery<StoredResult>?[] queries = await database.ReadAsync(QueryAsync, subject: keys).ConfigureAwait(false);
+        return [.. queries.Select(query => query?.Rows.SingleOrDefault())];
+
+        async ValueTask<SqlQuery<StoredResult>?[]> QueryAsync(SqlTransaction transaction)
+        {
+            if (keys is [var only])
+                return [Find(transaction, only)];
+            SqlQuery<long>[] sizes =
+            [
+                .. keys.Select(key => transaction.Add<long>($"SELECT length(data) {Retained(key)}")),
+            ];
+            await transaction.FlushAsync();
+            List<SqlQuery<StoredResult>?> fitting = [];
+            long bytes = 0;
+            foreach ((string key, SqlQuery<long> size) in keys.Zip(sizes))
+            {
+                bytes += size.Rows.Sum();
+                if (bytes > MaxReadBytes && fitting.Count > 0)
+                    break;
+                fitting.Add(size.Count == 0 ? null : Find(transaction, key));
+            }
+            return [.. fitting];
+        }
+
+        SqlText Retained(string key) =>
+            $"FROM iridium_call WHERE {Owned.By(instance)} AND key = {EncodeKey(key)} AND expires_at > {now}";
+
+        SqlQuery<StoredResult> Find(SqlTransaction transaction, string key) =>
+            transaction.Add($"SELECT {ResultRow.Columns} {Retained(key)}", row =>
+                ResultRow.Read(row).ToResult(instance, key)
+            );
+    }
+
+    /// <summary>Returns a retained result unless it had expired at <paramref name="now"/>.</summary>
+    public async Task<StoredResult?> FindAsync(long instance, string key, DateTimeOffset now) =>
+        (await FindAllAsync(instance, [key], now).ConfigureAwait(false))[0];
+
+    public static ulong HashOf(string key) => XxHash3.HashToUInt64(EncodeKey(key));
+
+    /// <summary>Returns the <see cref="ResultTable.HashOf"/> of the keys of a program's retained results.</summary>
+    public Task<IReadOnlyList<ulong>> HashKeysAsync(long instance, int limit) =>
+        database.QueryAsync($"SELECT key FROM iridium_call WHERE {Owned.By(instance)} LIMIT {limit}", row =>
+            XxHash3.HashToUInt64(row.Bytes("key"))
+        );
+
+    /// <summary>Deletes one page of expired results in each of the database's lanes.</summary>
+    /// <returns>Whether there may be more.</returns>
+    public async Task<bool> SweepAsync(DateTimeOffset now)
+    {
+        int limit = SweepPage * database.Lanes;
+        SqlText expired = $"FROM iridium_call WHERE expires_at <= {now} ORDER BY expires_at";
+        IReadOnlyList<(string? Name, int Results)> tenants = await database
+            .QueryAsync(
+                $"""
+                SELECT (SELECT name FROM iridium_tenant WHERE id = page.tenant) AS name, COUNT(*) AS results
+                FROM (SELECT tenant {expired} LIMIT {limit}) page GROUP BY page.tenant
+                """,
+                row => (row.TextOrNull("name"), row.Int("results"))
+            )
+            .ConfigureAwait(false);
+        // The lanes skip each other's rows, and those that a commit is replacing.
+        SqlText delete = $"DELETE FROM iridium_call WHERE {Db.Rows($"{expired} LIMIT {SweepPage} {Db.SkipLocked}")}";
+        int lanes = (tenants.Sum(tenant => tenant.Results) + SweepPage - 1) / SweepPage;
+        int[] deleted = await Task.WhenAll(
+                Enumerable.Range(0, lanes).Select(_ => database.ExecuteAsync("sweep", delete))
+            )
+            .ConfigureAwait(false);
+        foreach (string tenant in tenants.Select(tenant => tenant.Name).OfType<string>())
+            database.Storage.NoteChange(tenant);
+        return deleted.Contains(SweepPage);
+    }
+
+    // PostgreSQL limits the size of an index entry.
+    private static byte[] EncodeKey(string key) =>
+        ColumnCodec.Encode(key) is var bytes && bytes.Length <= MaxKeyBytes
+            ? bytes
+            : [HashMarker, .. SHA256.HashData(bytes)];
+}

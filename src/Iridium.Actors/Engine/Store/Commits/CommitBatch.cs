@@ -1,0 +1,328 @@
+using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Events;
+using Iridium.Actors.Features.Failures;
+using Iridium.Actors.Features.PendingCalls;
+using Iridium.Actors.Features.RateLimits;
+using Iridium.Actors.Features.Runs;
+
+namespace Iridium.Actors.Engine.Store;
+
+/// <summary>Writes the commits of different programs in one transaction.</summary>
+/// <remarks>
+/// <para>
+/// Each commit begins with one guard statement, which locks the program's row, checks its epoch and the end of its
+/// journal, and writes or finds one row or none. The rest of the commit is written only if there is one. Under read
+/// committed, a guard that had to wait for the lock checks the row again, so it sees a concurrent activation or
+/// deletion.
+/// </para>
+/// <para>
+/// Commits of different programs never wait for each other, with one exception. The creations of a tenant that has a
+/// limit of programs take turns at the very end of their transactions, so that the limit is exact.
+/// </para>
+/// <para>
+/// The <see cref="SqlTransaction.Subject"/> of each statement is the list of the commits that it is written for.
+/// </para>
+/// </remarks>
+/// <param name="wasStored">
+/// Whether an origin has been committed before. If it has been deleted since, the commit is repeated in a slower mode.
+/// </param>
+internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions options, Predicate<OriginKey> wasStored)
+{
+    public async ValueTask<bool> WriteAsync(List<PendingCommit> commits, CommitMode mode)
+    {
+        transaction.KeepPlans();
+        if (mode != CommitMode.Waiting)
+            transaction.AvoidWaiting();
+
+        // All transactions lock programs in this order, which avoids deadlocks.
+        commits = [.. commits.OrderBy(commit => commit.Instance)];
+        foreach (PendingCommit commit in commits)
+            commit.Reset();
+        if (mode == CommitMode.Optimistic)
+            await WriteOptimisticallyAsync(commits);
+        else
+            await WriteCheckedAsync(commits);
+        return true;
+    }
+
+    private static IEnumerable<PendingCommit[]> ByOrigin(IEnumerable<PendingCommit> commits) =>
+        commits
+            .Where(commit => commit.Origin is not null)
+            .GroupBy(commit => commit.Origin)
+            .Select(same => same.ToArray());
+
+    private static IEnumerable<PendingCommit[]> ByTenant(IEnumerable<PendingCommit> commits) =>
+        commits
+            .GroupBy(commit => commit.Tenant)
+            .OrderBy(same => same.Key, StringComparer.Ordinal)
+            .Select(same => same.Count() == 1 ? same.First().Alone : [.. same]);
+
+    /// <summary>Sends everything at once, and has the database roll back if a guard fails.</summary>
+    private async ValueTask WriteOptimisticallyAsync(List<PendingCommit> commits)
+    {
+        foreach (PendingCommit[] same in ByOrigin(commits))
+        {
+            transaction.Subject = same;
+            OriginKey origin = same[0].Origin!;
+            if (same[0].Commit.Kind == CommitKind.Create && wasStored(origin))
+                transaction.Require(OriginTable.Hold(transaction, origin));
+            else
+                transaction.Require((await HoldOriginAsync(same)).Id);
+        }
+        foreach (PendingCommit commit in commits)
+        {
+            Guard(commit);
+            if (!commit.IsOnlyGuard)
+                transaction.Require(commit.Guard!);
+        }
+        await WriteRestAsync(commits);
+        foreach (PendingCommit[] creations in ByTenant(commits.Where(commit => commit.IsLimited)))
+        {
+            transaction.Subject = creations;
+            long limit = creations.Min(one => one.Commit.MaxPrograms);
+            int spare = creations.All(one => one.KeepsRoom) ? 0 : 1;
+            TenantTable.RequireAtMost(transaction, creations[0].Tenant, limit, spare);
+        }
+    }
+
+    /// <summary>
+    /// Waits for the guards, and writes the rest of those commits that have passed. All have one tenant.
+    /// </summary>
+    private async ValueTask WriteCheckedAsync(List<PendingCommit> commits)
+    {
+        Dictionary<OriginKey, HeldOrigin> origins = [];
+        foreach (PendingCommit[] same in ByOrigin(commits))
+            origins[same[0].Origin!] = await HoldOriginAsync(same);
+        Dictionary<PendingCommit, SqlStatement[]> events = [];
+        foreach (PendingCommit commit in commits)
+        {
+            transaction.Subject = commit.Alone;
+            events[commit] = InboxTable.LockAccepted(transaction, commit.Commit);
+        }
+        if (origins.Count > 0 || events.Values.Any(rows => rows.Length > 0))
+            await transaction.FlushAsync();
+        List<PendingCommit> possible = commits.FindAll(commit =>
+            (commit.Origin is null || origins[commit.Origin].Id.Count > 0) && events[commit].All(row => row.Count > 0)
+        );
+        foreach (PendingCommit commit in possible.Where(commit => !commit.IsLimited))
+            Guard(commit);
+        await GuardLimitedAsync([.. possible.Where(commit => commit.IsLimited)]);
+        await transaction.FlushAsync();
+
+        List<PendingCommit> accepted = commits.FindAll(commit => commit.Outcome == CommitOutcome.Committed);
+        await WriteRestAsync(accepted);
+        foreach (PendingCommit[] rejected in ByOrigin(commits.Except(accepted)))
+        {
+            transaction.Subject = rejected;
+            HeldOrigin origin = origins[rejected[0].Origin!];
+
+            // An older origin may be held by creations that wait for the lock on the limit, which this transaction has.
+            // Deleting it would wait for them in turn. No other transaction can hold one that is not committed yet.
+            if (origin.IsNew && !accepted.Exists(commit => commit.Origin == rejected[0].Origin))
+                OriginTable.DeleteUnused(transaction, [.. origin.Id.Rows]);
+        }
+    }
+
+    /// <summary>Guards as many creations as their tenant has room for.</summary>
+    private async ValueTask GuardLimitedAsync(PendingCommit[] creations)
+    {
+        if (creations.Length == 0)
+            return;
+        transaction.Subject = creations;
+        long limit = creations.Min(creation => creation.Commit.MaxPrograms);
+        long programs = await TenantTable.LockQuotaAsync(transaction, creations[0].Tenant, limit);
+        long room = limit - programs;
+        while (room > 0 && creations.Length > 0)
+        {
+            // A creation whose name is taken leaves its room to the next.
+            PendingCommit[] tried = creations[..(int)Math.Min(room, creations.Length)];
+            creations = creations[tried.Length..];
+            foreach (PendingCommit creation in tried)
+                Guard(creation);
+            await transaction.FlushAsync();
+            room -= tried.Count(creation => creation is { Outcome: CommitOutcome.Committed, KeepsRoom: true });
+        }
+        foreach (PendingCommit creation in creations)
+            creation.Namesake = CatalogTable.Find(transaction, creation.Commit.Program.Id);
+    }
+
+    /// <summary>Interns the origin of some commits, and keeps it from being deleted.</summary>
+    private async ValueTask<HeldOrigin> HoldOriginAsync(PendingCommit[] commits)
+    {
+        transaction.Subject = commits;
+        OriginKey origin = commits[0].Origin!;
+        SqlStatement insert = OriginTable.Intern(transaction, origin);
+        if (commits.Select(commit => commit.Commit.OriginBlobs).FirstOrDefault(blobs => blobs is [_, ..]) is { } blobs)
+        {
+            // The blobs can be large, so they are sent only for a new origin.
+            await transaction.FlushAsync();
+            var owner = new BlobOwner(origin.Tenant, origin.Deployment);
+            foreach (ReadOnlyMemory<byte> blob in insert.Changes > 0 ? blobs : [])
+                BlobTable.Put(transaction, BlobHash.Of(blob.Span), blob, owner);
+        }
+        return new HeldOrigin(insert, OriginTable.Hold(transaction, origin));
+    }
+
+    private void Guard(PendingCommit pending)
+    {
+        transaction.Subject = pending.Alone;
+        ProgramCommit commit = pending.Commit;
+        long epoch = commit.Kind == CommitKind.Activate ? commit.PreviousEpoch : commit.Program.Epoch;
+        pending.Guard = (commit.Kind, pending.Entry) switch
+        {
+            (CommitKind.Create, _) => CatalogTable.Insert(transaction, pending.Origin!, commit),
+            _ when commit.Packing is not null => CatalogTable.Remove(transaction, pending.Instance, epoch),
+            (CommitKind.Append, { } entry) => HistoryTables.Append(transaction, pending.Instance, epoch, entry),
+            (_, { } entry) => HistoryTables.AppendAfterRecovery(transaction, commit, entry),
+            _ => HistoryTables.CheckEnd(transaction, pending.Instance, epoch, commit.PreviousFuel, commit.JournalEnd),
+        };
+    }
+
+    private async ValueTask WriteRestAsync(List<PendingCommit> accepted)
+    {
+        List<Action> prunings = [];
+        foreach (PendingCommit commit in accepted)
+        {
+            transaction.Subject = commit.Alone;
+            if (commit.Commit.Packing is null)
+                WriteData(commit);
+            else
+                PackedInstanceTable.Write(transaction, commit.Commit);
+            if (commit.Snapshot is { } snapshot)
+                prunings.Add(WriteSnapshot(commit, snapshot));
+        }
+        if (prunings.Count > 0)
+            await transaction.FlushAsync();
+        foreach (Action prune in prunings)
+            prune();
+        foreach (PendingCommit[] commits in ByTenant(accepted.Where(commit => commit.ChangesTenant)))
+            WriteCatalog(commits);
+    }
+
+    private void WriteData(PendingCommit pending)
+    {
+        ProgramCommit commit = pending.Commit;
+        if (commit.Kind == CommitKind.Create && pending.Entry is { } entry)
+            HistoryTables.Insert(transaction, pending.Instance, entry);
+        if (commit is { Kind: CommitKind.Create, Program.Parent: { } parent })
+            Deletions.RenewIfDeleted(transaction, pending.Instance, parent);
+        if (commit.Output.Count > 0)
+            OutputTable.Append(transaction, commit, options.MaxOutputCharacters);
+        if (commit.ReopenedCall is { } reopened)
+            ResultTable.Delete(transaction, pending.Instance, reopened);
+        foreach (StoredResult result in commit.Results)
+            ResultTable.Put(transaction, pending.Instance, result);
+        if (commit.Labels is { } labels)
+            LabelTable.Replace(transaction, pending.Instance, labels.Before, labels.After);
+        if (commit is { Labels: not null, State: null })
+            CatalogTable.SetLabels(transaction, pending.Instance, commit.Labels);
+        foreach (FailureOccurrence failure in commit.Failures)
+            FailureInbox.Append(transaction, pending.Instance, failure);
+        // Whoever cancels an event also locks its row before its run.
+        if (commit.AcceptedEvents.Count > 0)
+            InboxTable.Accept(transaction, commit);
+        RunTable.Write(transaction, pending, options.HistoryRetention);
+        if (commit.ClosesFailure)
+            CatalogTable.CloseFailure(transaction, pending.Instance);
+        for (int left = commit.AcceptedEvents.Count(accepted => accepted.Replaces is not null); left > 0; left--)
+        {
+            CatalogTable.CloseFailure(transaction, pending.Instance);
+            Notices.AnnounceDismissal(transaction, commit.Program);
+        }
+        if (commit.SettledHostCalls.Count > 0)
+        {
+            PendingCallTable.Settle(transaction, commit, options);
+            RateLimitTable.Settle(transaction, commit.Program.Id, [.. commit.SettledHostCalls]);
+        }
+        if (commit.DeletesPendingCalls)
+        {
+            PendingCallTable.DeleteAll(transaction, pending.Instance);
+            RateLimitTable.DeleteAll(transaction, commit.Program.Id);
+        }
+
+        if (commit.WakesEvents)
+            InboxTable.Wake(transaction, commit.Program.Id, commit.EventPosition);
+        if (commit.WakesCallers)
+            Notices.AnnounceDismissal(transaction, commit.Program);
+        foreach (CallWatch watch in commit.CallWatches)
+            Notices.Put(transaction, Notice.OfResult(commit.Program.Id, watch), watch.IsDue);
+    }
+
+    /// <returns>Pins and prunes the history, once the transaction has been flushed.</returns>
+    private Action WriteSnapshot(PendingCommit commit, PackedEntry snapshot)
+    {
+        long instance = commit.Instance;
+        long maxPinned = options.MaxPinnedHistoryBytes;
+        HistoryTables.PutSnapshot(transaction, instance, snapshot);
+        DateTimeOffset cutoff = HistoryRetention.Cutoff(snapshot.Timestamp, options.HistoryRetention);
+        SqlQuery<HistoryBounds> bounds = HistoryRetention.FindBounds(
+            transaction,
+            instance,
+            options.MaxHistoryBytes,
+            cutoff
+        );
+        SqlQuery<HistoryBounds>? waiting = FindSince(commit.Commit.WaitingSince);
+        SqlQuery<HistoryBounds>? failed = FindSince(commit.Commit.FailedSince);
+        return () =>
+        {
+            transaction.Subject = commit.Alone;
+            if (commit.Commit.PinsHistory || failed is not null)
+            {
+                long after = failed?.Rows[0].WholeStart ?? bounds.Rows[0].Previous;
+                HistoryRetention.Pin(transaction, instance, after, snapshot.SequenceNr, maxPinned, cutoff);
+            }
+            HistoryRetention.Prune(transaction, instance, bounds.Rows, waiting?.Rows[0]);
+        };
+
+        SqlQuery<HistoryBounds>? FindSince(DateTimeOffset? start) =>
+            start is { } since ? HistoryRetention.FindBounds(transaction, instance, maxPinned, since) : null;
+    }
+
+    /// <summary>Writes the usage and the catalog rows of one tenant's commits.</summary>
+    private void WriteCatalog(PendingCommit[] commits)
+    {
+        string tenant = commits[0].Tenant;
+        var usage = new TenantUsage
+        {
+            Programs = commits.Sum(commit => commit.AddedPrograms),
+            Calls = commits.Sum(commit => commit.Commit.UsedCalls),
+            Fuel = commits.Sum(commit => commit.Commit.UsedFuel),
+        };
+        transaction.Subject = commits;
+        if (usage is not { Programs: 0, Calls: 0, Fuel: 0 })
+            TenantTable.AddUsage(transaction, $"name = {tenant}", usage);
+        SqlStatement? waitingForRoom = commits.Any(pending => pending.Commit.MakesRoom)
+            ? InboxTable.FindWaitingForRoom(transaction, tenant)
+            : null;
+        foreach (PendingCommit pending in commits)
+        {
+            transaction.Subject = pending.Alone;
+            ProgramCommit commit = pending.Commit;
+            pending.WaitingForRoom = commit.MakesRoom ? waitingForRoom : null;
+            if (pending.IsCheckpoint)
+                CatalogTable.Checkpoint(transaction, commit);
+            // A dismissal that has raced with the retried failure has left its runs as they were.
+            if (commit.ClosesFailure)
+                RunTable.Dismiss(transaction, pending.Instance);
+            if (commit.OriginBlobs is not null)
+                OriginTable.Assign(transaction, pending.Origin!, pending.Instance);
+            if (commit.State is { Status.IsFinal: true })
+                pending.WokenNotices = Notices.AnnounceEnd(
+                    transaction,
+                    TenantTable.IdOf(tenant),
+                    commit.Program.Id.Name
+                );
+            else if (commit.WakesCallers || commit.State?.Status == ProgramStatus.Faulted)
+                Notices.WakeCallers(transaction, commit.Program.Id);
+            if (commit.DropsWatches)
+                Notices.DeleteByTarget(transaction, TenantTable.IdOf(tenant), commit.Program.Id.Name);
+        }
+    }
+
+    /// <param name="Id">Finds no row if the origin's version has been deleted.</param>
+    private sealed record HeldOrigin(SqlStatement Insert, SqlQuery<long> Id)
+    {
+        /// <summary>Whether this transaction has added the origin. It is known after the next flush.</summary>
+        public bool IsNew => Insert.Changes > 0;
+    }
+}

@@ -1,0 +1,136 @@
+using Iridium.Actors.Engine.Store.Sql;
+
+namespace Iridium.Actors.Engine.Store;
+
+/// <summary>A commit that is ready to be written, and the task that its program awaits.</summary>
+internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
+{
+    /// <summary>
+    /// Writing a row takes as long as writing about this many bytes, so many empty rows also fill a batch.
+    /// </summary>
+    private const long RowBytes = 200;
+
+    public PendingCommit(ProgramCommit commit)
+        : base(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        Commit = commit;
+        if (commit.Kind == CommitKind.Create || commit.OriginBlobs is not null)
+            Origin = OriginKey.Of(commit.Program) with
+            {
+                IsFromDeployment = commit.IsFromDeployment,
+                IsForCreation = commit.Kind == CommitKind.Create,
+            };
+        if (commit.Packing is { } packing)
+        {
+            HistoryBytes = 2 * RowBytes + packing.Instance.Length;
+            Bytes = HistoryBytes;
+            return;
+        }
+        if (commit.Entry is { } entry)
+            Entry = PackedEntry.Pack(Instance, entry, compress: false);
+        if (commit.Snapshot is { } snapshot)
+            Snapshot = PackedEntry.Pack(Instance, snapshot, compress: true);
+        Bytes = (long)(Entry?.Data.Length ?? 0) + (Snapshot?.Data.Length ?? 0);
+        if (commit.Output.Count > 0)
+            HistoryBytes = commit.Output.Sum(chunk => RowBytes + chunk.Text.Length);
+        if (commit.Results.Count > 0)
+            Bytes += commit.Results.Sum(result => RowBytes + result.Key.Length + result.Data.Length);
+        Bytes += RowBytes * (commit.SettledHostCalls.Count + commit.AnsweredHostCalls.Count);
+        Bytes += 2 * RowBytes * (commit.Failures.Count + commit.CallWatches.Count + commit.AcceptedEvents.Count);
+        HistoryBytes += 3 * RowBytes * commit.Runs.Count;
+        Bytes += HistoryBytes;
+        if (commit.OriginBlobs is { } blobs)
+            Bytes += blobs.Sum(blob => (long)blob.Length);
+    }
+
+    public ProgramCommit Commit { get; }
+
+    /// <summary>The origin that it gives to the program; null if the program keeps its origin.</summary>
+    public OriginKey? Origin { get; }
+
+    public PackedEntry? Entry { get; }
+
+    public PackedEntry? Snapshot { get; }
+
+    /// <summary>About how much it writes.</summary>
+    public long Bytes { get; }
+
+    /// <summary>The part of <see cref="Bytes"/> that does not count toward its tenant's limit.</summary>
+    public long HistoryBytes { get; }
+
+    /// <summary>About what it adds outside history, including the rows of its entry and of a new program.</summary>
+    public long StoredBytes => Bytes - HistoryBytes + (Commit.Kind == CommitKind.Create ? 3 * RowBytes : RowBytes / 3);
+
+    /// <summary>When it was queued, on the node's monotonic clock.</summary>
+    public TimeSpan QueuedAt { get; init; }
+
+    public long Instance => Commit.Program.Instance;
+
+    public string Tenant => Commit.Program.Id.Tenant;
+
+    public bool HasAttachments =>
+        Snapshot is not null
+        || Commit.Output.Count > 0
+        || Commit.Results.Count > 0
+        || Commit.Failures.Count > 0
+        || Commit.SettledHostCalls.Count > 0
+        || Commit.CallWatches.Count > 0
+        || Commit.AcceptedEvents.Count > 0
+        || Commit.WakesEvents
+        || Commit.DeletesPendingCalls;
+
+    public bool ChangesTenant => Commit.State is not null || Commit.UsedCalls != 0 || Commit.UsedFuel != 0;
+
+    /// <summary>Whether its guard is all that it writes, so that nothing depends on the guard's success.</summary>
+    public bool IsOnlyGuard => !HasAttachments && !ChangesTenant && Commit is { Labels: null, Runs.Count: 0 };
+
+    /// <summary>Whether it creates or restarts a program of a tenant that has a limit of programs.</summary>
+    public bool IsLimited =>
+        Commit is { MaxPrograms: < long.MaxValue } and ({ Kind: CommitKind.Create } or { StartsAgain: true });
+
+    /// <summary>A program that ends or becomes dormant as it is created needs room, but keeps none.</summary>
+    public bool KeepsRoom => Commit.State is not { TakesRoom: false };
+
+    public bool HasEnded => Commit.State is { Status.IsFinal: true };
+
+    /// <summary>
+    /// Whether it updates the catalog row. A new row already has its state.
+    /// </summary>
+    public bool IsCheckpoint => Commit.State is not null && Commit is { Kind: not CommitKind.Create, Packing: null };
+
+    /// <summary>By how much it changes the number of rows in the catalog.</summary>
+    public int AddedPrograms => (Commit.Kind == CommitKind.Create ? 1 : 0) - (Commit.Packing is null ? 0 : 1);
+
+    /// <summary>A list of only this commit.</summary>
+    public PendingCommit[] Alone => field ??= [this];
+
+    /// <summary>
+    /// The statement that changes or returns one row if the commit is accepted; null if it was rejected without one.
+    /// </summary>
+    public SqlStatement? Guard { get; set; }
+
+    /// <summary>
+    /// For a creation beyond its tenant's limit: the query for an existing program with the same name.
+    /// </summary>
+    public SqlQuery<ProgramRecord>? Namesake { get; set; }
+
+    /// <summary>The statements whose rows make the <see cref="Report"/>; null where it needs none.</summary>
+    public SqlStatement? WokenNotices { get; set; }
+
+    /// <inheritdoc cref="WokenNotices"/>
+    public SqlStatement? WaitingForRoom { get; set; }
+
+    public CommitReport Report => new(WokenNotices?.Count > 0, WaitingForRoom?.Count > 0);
+
+    public CommitOutcome Outcome =>
+        Guard?.Count == 1 ? CommitOutcome.Committed
+        : Namesake is { } found && (found.Count == 0 || Commit.StartsAgain) ? CommitOutcome.TooManyPrograms
+        : CommitOutcome.Fenced;
+
+    /// <summary>Forgets the statements of a transaction that was rolled back.</summary>
+    public void Reset()
+    {
+        Guard = null;
+        Namesake = null;
+    }
+}

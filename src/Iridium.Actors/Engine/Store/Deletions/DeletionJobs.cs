@@ -1,0 +1,238 @@
+using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Archives;
+using Iridium.Actors.Features.Batches;
+using Iridium.Actors.Features.Deployments;
+using Iridium.Actors.Features.Events;
+using Iridium.Actors.Features.Failures;
+using Iridium.Actors.Features.Secrets;
+using Iridium.Actors.Features.Tokens;
+using Iridium.Actors.Features.Webhooks;
+
+namespace Iridium.Actors.Engine.Store;
+
+/// <summary>Deletes deployments and tenants: one transaction hides them, and a job then removes their rows.</summary>
+/// <remarks>
+/// The first transaction does not depend on the number of programs. It marks their origins with the job's id, which
+/// hides the programs and fences their commits, and it takes their names from the origins and the tenant.
+/// From then on the job finds its rows only by ids, so it never touches a successor. Every step can be repeated, and
+/// counts the rows that it deletes in the same transaction.
+/// </remarks>
+internal sealed class DeletionJobs(SqlDatabase database)
+{
+    /// <summary>Keeps each transaction short, however large the deployment or tenant is.</summary>
+    private const int PageSize = 256;
+
+    private static SqlText HideTenant(long job) => $"UPDATE iridium_tenant SET deleted_by = {job}, name = NULL";
+
+    private static SqlText HideOrigins(long job) => $"UPDATE iridium_origin SET deleted_by = {job}, deployment = NULL";
+
+    private static SqlText HiddenOrigins(JobRecord job) =>
+        $"SELECT id FROM iridium_origin WHERE tenant = {job.TenantId} AND deployment IS NULL AND deleted_by = {job.Id}";
+
+    private readonly Deletions _deletions = new(database);
+    private readonly BlobTable _blobs = new(database);
+
+    /// <returns>
+    /// The job that removes the deployment, which may be one that is already running; null if there is no such
+    /// deployment.
+    /// </returns>
+    /// <exception cref="QuotaExceededException">The tenant has <paramref name="maxJobs"/> running jobs.</exception>
+    public async Task<JobRecord?> DeleteDeploymentAsync(
+        string tenant,
+        string name,
+        int? rate,
+        DateTimeOffset now,
+        int? maxJobs = null
+    )
+    {
+        SqlText origins = $"SELECT o.id {DeploymentTable.Origins(tenant, name)}";
+        SqlText programs = $"SELECT COUNT(*) FROM iridium_program WHERE origin IN ({origins})";
+        long count = await database.FindAsync<long>(programs).ConfigureAwait(false);
+        long id = database.Environment.NewAscendingId();
+        JobRecord job = JobRecord.New(id, JobAction.DeleteDeployment, tenant, name, rate, count, now);
+        job = await CountEventsAsync(job).ConfigureAwait(false);
+        while (true)
+        {
+            (bool isDone, JobRecord? started) = await database
+                .DeleteAsync(transaction => HideDeploymentAsync(transaction, job, maxJobs))
+                .ConfigureAwait(false);
+            if (isDone)
+                return started;
+        }
+    }
+
+    /// <returns>
+    /// The job that removes the tenant, which may be one that is already running; null if there is no such tenant.
+    /// </returns>
+    public async Task<JobRecord?> DeleteTenantAsync(string tenant, int? rate, DateTimeOffset now)
+    {
+        TenantDescription? found = await new TenantTable(database).FindAsync(tenant).ConfigureAwait(false);
+        long id = database.Environment.NewAscendingId();
+        long count = found?.Usage.Programs ?? 0;
+        JobRecord job = JobRecord.New(id, JobAction.DeleteTenant, tenant, deployment: null, rate, count, now);
+        job = await CountEventsAsync(job).ConfigureAwait(false);
+        return await database.DeleteAsync(transaction => HideTenantAsync(transaction, job)).ConfigureAwait(false);
+    }
+
+    /// <summary>Does a bounded part of a job's work, and completes the job if none is left.</summary>
+    /// <returns>The number of programs that it deleted.</returns>
+    public async Task<int> StepAsync(JobRecord job, int maxPrograms, DateTimeOffset now)
+    {
+        // Those who wait for the programs must not wait for the job, which has a rate and can take hours.
+        bool isFirstPage = job is { Description.Action: JobAction.DeleteDeployment, Step: 0 };
+        if (isFirstPage && await new Notices(database).AnnounceDeletionAsync(job).ConfigureAwait(false))
+            return 0;
+        int deleted = await database
+            .DeleteAsync(transaction => DeleteProgramsAsync(transaction, job, maxPrograms))
+            .ConfigureAwait(false);
+        bool hasData = await _deletions.PurgeTenantPageAsync(job.TenantId).ConfigureAwait(false);
+        if (deleted == maxPrograms || hasData)
+            return deleted;
+        if (await database.DeleteAsync(transaction => DeleteRemainsAsync(transaction, job)).ConfigureAwait(false))
+            return deleted;
+        if (await _blobs.SweepReleasedAsync(job.TenantId).ConfigureAwait(false))
+            return deleted;
+        // On a full disk the node may have no lease, and then nothing sweeps.
+        await database.ReclaimSpaceAsync().ConfigureAwait(false);
+        await database.DeleteAsync(transaction => CompleteAsync(transaction, job, now)).ConfigureAwait(false);
+        database.Storage.NoteChange(job.Description.Tenant);
+        return deleted;
+    }
+
+    private async Task<JobRecord> CountEventsAsync(JobRecord job)
+    {
+        JobDescription deletion = job.Description;
+        long waiting = await new EventQueries(database)
+            .CountWaitingAsync(deletion.Tenant, new EventQuery { Deployment = deletion.Deployment })
+            .ConfigureAwait(false);
+        return job with { Description = deletion with { CancelledEvents = waiting } };
+    }
+
+    /// <returns>It is not done if it has only deleted a page of the events.</returns>
+    private static async ValueTask<(bool IsDone, JobRecord? Job)> HideDeploymentAsync(
+        SqlTransaction transaction,
+        JobRecord job,
+        int? maxJobs
+    )
+    {
+        string name = job.Description.Deployment!;
+        DeletionLog.Hold(transaction, isAlone: true);
+        if (await TenantTable.LockAsync(transaction, job.Description.Tenant) is not { } id)
+            return (true, null);
+        if (!await EventRouter.TryCancelAsync(transaction, id, name, "Its deployment was deleted."))
+        {
+            await JobTable.RequireRoomAsync(transaction, job, maxJobs);
+            return (false, null);
+        }
+
+        // This waits for the creations and upgrades in flight, so the next statement sees their origins.
+        SqlStatement versions = DeploymentTable.Delete(transaction, id, name);
+        SqlStatement origins = transaction.Add($"{HideOrigins(job.Id)} WHERE tenant = {id} AND deployment = {name}");
+        await transaction.FlushAsync();
+        if (versions.Changes + origins.Changes == 0)
+            return (true, await JobTable.JoinAsync(transaction, job));
+        FailureTable.HideDeployment(transaction, id, name);
+        await JobTable.CancelForDeletionAsync(transaction, job);
+        BatchTable.Erase(transaction, job.Description.Tenant, name);
+        await JobTable.RequireRoomAsync(transaction, job, maxJobs);
+        job = Start(transaction, job with { TenantId = id });
+        PackedInstanceTable.BeginDeletion(transaction, job);
+        return (true, job);
+    }
+
+    private static async ValueTask<JobRecord?> HideTenantAsync(SqlTransaction transaction, JobRecord job)
+    {
+        string tenant = job.Description.Tenant;
+        DeletionLog.Hold(transaction, isAlone: true);
+
+        List<long> hidden = await transaction.QueryAsync<long>(
+            $"{HideTenant(job.Id)} WHERE name = {tenant} RETURNING id"
+        );
+        if (hidden is not [long id])
+            return await JobTable.JoinAsync(transaction, job);
+
+        // The job takes over from the deletions of the tenant's deployments.
+        transaction.Add($"{HideOrigins(job.Id)} WHERE tenant = {id}");
+        JobTable.DeleteOwned(transaction, tenant);
+        TokenTable.RevokeTenant(transaction, tenant);
+        BlobTable.ReleaseTenant(transaction, id);
+        FailureTable.HideTenant(transaction, id);
+        SecretTable.DeleteAll(transaction, id);
+        WebhookTable.DeleteAll(transaction, id);
+        return Start(transaction, job with { TenantId = id });
+    }
+
+    private static JobRecord Start(SqlTransaction transaction, JobRecord job)
+    {
+        JobTable.Insert(transaction, job);
+        Revisions.Advance(transaction, job.Description.Tenant);
+        DeletionLog.Add(transaction, job);
+        return job;
+    }
+
+    private static async ValueTask<int> DeleteProgramsAsync(SqlTransaction transaction, JobRecord job, int limit)
+    {
+        SqlText hidden = $"SELECT instance FROM iridium_program WHERE origin IN ({HiddenOrigins(job)}) LIMIT {limit}";
+        List<long> page = await transaction.QueryAsync<long>(hidden);
+        if (page.Count == 0)
+            return 0;
+        List<LockedProgram> programs = await Deletions.LockAsync(transaction, page);
+        Deletions.Remove(transaction, programs);
+        JobTable.Count(transaction, job, new JobCounts(Succeeded: programs.Count));
+        transaction.Add($"UPDATE iridium_job SET step = step + 1 WHERE id = {job.Id}");
+        return page.Count;
+    }
+
+    /// <summary>Deletes a page of what remains when the programs are gone.</summary>
+    /// <returns>Whether there may be more.</returns>
+    private static async ValueTask<bool> DeleteRemainsAsync(SqlTransaction transaction, JobRecord job)
+    {
+        // A store that has gone back to before the deletion has the tenant again, under the same id.
+        SqlText isRunning = $"SELECT 1 FROM iridium_job WHERE id = {job.Id} AND ended_at IS NULL";
+        if (!await transaction.FindAsync<bool>(isRunning))
+            return false;
+        if (await FailureTable.PurgeAsync(transaction, job.TenantId))
+            return true;
+        if (await BatchTable.PurgeAsync(transaction, job))
+            return true;
+        List<long> origins = await transaction.QueryAsync<long>($"{HiddenOrigins(job)} LIMIT {PageSize}");
+        OriginTable.DeleteUnused(transaction, [.. origins]);
+        if (job.Description.Action != JobAction.DeleteTenant)
+            return origins.Count == PageSize || await PackedInstanceTable.DeletePageAsync(transaction, job);
+        SqlStatement[] pages =
+        [
+            .. StoreTable
+                .All.Where(table => table.IsDeletedWithTenant)
+                .Select(table => transaction.Add(Db.DeletePage(table.Name, $"tenant = {job.TenantId}", PageSize))),
+        ];
+        List<string> deployments = await transaction.QueryAsync<string>(
+            $"SELECT name FROM iridium_deployment WHERE tenant = {job.TenantId} LIMIT {PageSize}"
+        );
+        foreach (string name in deployments.Distinct())
+            DeploymentTable.Delete(transaction, job.TenantId, name);
+        return origins.Count == PageSize
+            || pages.Any(page => page.Changes == PageSize)
+            || deployments.Count == PageSize;
+    }
+
+    private static async ValueTask<bool> CompleteAsync(SqlTransaction transaction, JobRecord job, DateTimeOffset now)
+    {
+        SqlStatement end = JobTable.End(transaction, job, JobStatus.Completed, error: null, now);
+        await transaction.FlushAsync();
+        if (end.Changes == 0)
+            return false;
+        if (job.Description.Action == JobAction.DeleteTenant)
+        {
+            transaction.Add($"DELETE FROM iridium_tenant WHERE id = {job.TenantId}");
+            // An incomplete import needs its row to release its blobs.
+            transaction.Add($"DELETE FROM iridium_pause WHERE tenant = {job.TenantId} AND NOT {ImportTable.IsOpen}");
+            transaction.Add($"DELETE FROM iridium_usage WHERE tenant = {job.TenantId}");
+            transaction.Add($"DELETE FROM iridium_usage_sample WHERE tenant = {job.TenantId}");
+            BlobTable.ForgetTenant(transaction, job.TenantId);
+        }
+
+        // Nodes look again for activations whose creation was in flight when the job was started.
+        Revisions.Advance(transaction, job.Description.Tenant);
+        return true;
+    }
+}

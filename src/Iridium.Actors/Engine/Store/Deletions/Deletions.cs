@@ -1,0 +1,319 @@
+using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Deployments;
+using Iridium.Actors.Features.Events;
+using Iridium.Actors.Features.Failures;
+using Iridium.Actors.Features.Pauses;
+using Iridium.Actors.Features.Runs;
+
+namespace Iridium.Actors.Engine.Store;
+
+/// <summary>
+/// Deletes programs. A program's row is replaced by a tombstone, which stays until its data has been purged, a bounded
+/// number of rows at a time. The <see cref="DeletionLog"/> keeps its requests from its successors.
+/// </summary>
+/// <remarks>
+/// A tombstone that has a sender also deletes the children that its program has started without a name. Those get such
+/// tombstones in turn, so a family of any size goes in short transactions, and no crash leaves a part of it behind.
+/// </remarks>
+internal sealed class Deletions(SqlDatabase database)
+{
+    /// <summary>A condition on a tombstone and a program <c>c</c>.</summary>
+    private static readonly SqlText IsOrphan =
+        $"c.tenant = iridium_tombstone.tenant AND c.parent_sender = iridium_tombstone.sender";
+
+    /// <summary>A condition on a tombstone.</summary>
+    private static readonly SqlText HasOrphans =
+        $"(iridium_tombstone.sender IS NOT NULL AND EXISTS (SELECT 1 FROM iridium_program c WHERE {IsOrphan}))";
+
+    /// <summary>Bounds the programs that one transaction purges, so that it holds its locks briefly.</summary>
+    private const int PageSize = 256;
+
+    /// <summary>Bounds the rows deleted per table, because even one program can have a very long history.</summary>
+    private const int MaxPurgedRows = 4096;
+
+    private static readonly string[] DataTables =
+    [
+        .. StoreTable.All.Where(table => table.IsDeletedWithProgram).Select(table => table.Name),
+    ];
+
+    private static readonly SqlText HasNoData = SqlText.Join(
+        " AND ",
+        DataTables.Select(
+            SqlText (table) =>
+                $"""
+                    NOT EXISTS (SELECT 1 FROM {SqlText.Raw(table)} d
+                        WHERE d.tenant = iridium_tombstone.tenant AND d.instance = iridium_tombstone.instance)
+                    """
+        )
+    );
+
+    private readonly BlobTable _blobs = new(database);
+
+    private sealed record Tombstone(long Tenant, bool HasOrphans);
+
+    /// <summary>
+    /// Frees a program's name, fences its activation, updates its tenant and makes its watches due, in one transaction.
+    /// Its data is left for <see cref="PurgeProgramAsync"/> or the <see cref="Sweeper"/>. A durable script's deployment
+    /// is deleted with it.
+    /// </summary>
+    /// <param name="isReplacement">Whether the program has ended, and a request needs its name.</param>
+    /// <returns>The row as it was; null if it does not exist.</returns>
+    public async Task<ProgramRecord?> DeleteProgramAsync(long instance, bool isReplacement = false)
+    {
+        List<LockedProgram> programs = [];
+        while (!await database.DeleteAsync(TryDeleteAsync).ConfigureAwait(false))
+            continue;
+        programs.ForEach(program => database.Storage.NoteChange(program.Record.Id.Tenant));
+        return programs.SingleOrDefault()?.Record;
+
+        async ValueTask<bool> TryDeleteAsync(SqlTransaction transaction)
+        {
+            programs = await LockAsync(transaction, [instance]);
+            if (isReplacement)
+                Delete(transaction, programs, isReplacement);
+            else if (await EventRouter.TryCancelAsync(transaction, programs))
+                DeleteWithChildren(transaction, programs);
+            else
+                return false;
+            return true;
+        }
+    }
+
+    /// <summary>
+    /// Removes the data of a deleted program, its children without names, and the sources that only they used.
+    /// </summary>
+    /// <returns>Whether it has found such children.</returns>
+    public async Task<bool> PurgeProgramAsync(long instance)
+    {
+        SqlText columns = $"tenant, CASE WHEN {HasOrphans} THEN 1 ELSE 0 END AS has_orphans";
+        SqlText query = $"SELECT {columns} FROM iridium_tombstone WHERE instance = {instance}";
+        Tombstone? found = await database.FindAsync<Tombstone>(query).ConfigureAwait(false);
+        if (found is { HasOrphans: true })
+            await PurgeTenantAsync(found.Tenant).ConfigureAwait(false);
+        while (await PurgePageAsync($"instance = {instance}").ConfigureAwait(false))
+            continue;
+        // Without a tombstone, the sweep has come first, and goes on to remove the sources.
+        if (found is not null)
+            await _blobs.SweepAllReleasedAsync(found.Tenant).ConfigureAwait(false);
+        // On a full disk the node may have no lease, and then nothing sweeps.
+        await database.ReclaimSpaceAsync().ConfigureAwait(false);
+        return found is { HasOrphans: true };
+    }
+
+    /// <summary>Removes the data of all deleted programs of a tenant, and the sources that only they used.</summary>
+    public async Task PurgeTenantAsync(long tenant)
+    {
+        while (await PurgeTenantPageAsync(tenant).ConfigureAwait(false))
+            continue;
+        await _blobs.SweepAllReleasedAsync(tenant).ConfigureAwait(false);
+    }
+
+    /// <summary>Removes a page of the data of a tenant's deleted programs.</summary>
+    /// <returns>Whether more may be waiting.</returns>
+    public Task<bool> PurgeTenantPageAsync(long tenant) => PurgePageAsync($"tenant = {tenant}");
+
+    /// <summary>Like <see cref="PurgeTenantPageAsync"/>, for all tenants.</summary>
+    public Task<bool> PurgeAnyPageAsync() => PurgePageAsync($"instance >= {long.MinValue}");
+
+    /// <summary>
+    /// Deletes a program that waits for the job of its deleted deployment, so that a new program can have its name.
+    /// </summary>
+    /// <returns>Whether such a program had the name.</returns>
+    public Task<bool> FreeNameAsync(ProgramId id)
+    {
+        SqlText holder = $"""
+            SELECT instance FROM iridium_program
+            WHERE tenant = {TenantTable.IdOf(id.Tenant)} AND name = {id.Name} AND NOT {CatalogTable.IsVisible}
+            """;
+        return database.WriteIfAnyAsync("delete", holder, async (transaction, holders) =>
+        {
+            List<LockedProgram> locked = await LockAsync(transaction, holders);
+            if (locked is not [var program])
+                return true;
+            long job = await transaction.FindAsync<long>(
+                $"SELECT deleted_by FROM iridium_origin WHERE id = {program.Origin}"
+            );
+            Delete(transaction, locked);
+            transaction.Add($"UPDATE iridium_job SET succeeded = succeeded + 1 WHERE id = {job}");
+            return true;
+        });
+    }
+
+    /// <summary>Locks programs in order to delete them. The transaction must not have locked any row yet.</summary>
+    public static ValueTask<List<LockedProgram>> LockAsync(SqlTransaction transaction, IEnumerable<long> programs)
+    {
+        DeletionLog.Hold(transaction);
+        return CatalogTable.LockAsync(transaction, programs);
+    }
+
+    /// <summary>Has a new child without a name deleted, if its parent was deleted during its start.</summary>
+    /// <remarks>
+    /// The shared lock has a deletion wait until it can see the child. The update keeps a purge that cannot see
+    /// the child from removing the tombstone.
+    /// </remarks>
+    public static void RenewIfDeleted(SqlTransaction transaction, long child, Parentage parent)
+    {
+        if (parent.Sender is null)
+            return;
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_tombstone (instance, tenant, sender)
+            SELECT {parent.Instance}, tenant, parent_sender FROM iridium_program
+            WHERE instance = {child} AND NOT EXISTS (SELECT 1 FROM iridium_program
+                WHERE instance = {parent.Instance} {Db.Share})
+            ON CONFLICT (instance) DO UPDATE SET sender = excluded.sender
+            """
+        );
+    }
+
+    /// <summary>Deletes programs as a user asks for it: their children without names follow them.</summary>
+    /// <remarks>
+    /// Retention does not come here. A child can have work left long after its parent has ended, and a program that has
+    /// not ended never expires.
+    /// </remarks>
+    public static void DeleteWithChildren(SqlTransaction transaction, List<LockedProgram> programs)
+    {
+        Remove(transaction, programs);
+        foreach (LockedProgram program in programs)
+        {
+            transaction.Add(
+                $"UPDATE iridium_tombstone SET sender = {program.Record.Sender} WHERE instance = {program.Instance}"
+            );
+        }
+    }
+
+    /// <summary>Deletes programs, and leaves their children.</summary>
+    /// <remarks>
+    /// A child without a name passes its own such children to its parent. Nothing else would lead from that parent to
+    /// them, when it is deleted or its subject is erased.
+    /// </remarks>
+    /// <param name="isReplacement">Whether the programs have ended, and a request needs their names.</param>
+    public static void Delete(SqlTransaction transaction, List<LockedProgram> programs, bool isReplacement = false)
+    {
+        foreach (LockedProgram child in programs.Where(IsUnnamedChild))
+        {
+            // The parent is read again, because an earlier statement may have changed it.
+            transaction.Add(
+                $"""
+                UPDATE iridium_program SET (parent, parent_sender) = (
+                    SELECT p.parent, p.parent_sender FROM iridium_program p WHERE p.instance = {child.Instance})
+                WHERE tenant = {child.Tenant} AND parent_sender = {child.Record.Sender} AND parent_sender IS NOT NULL
+                """
+            );
+        }
+        Remove(transaction, programs, isReplacement);
+
+        static bool IsUnnamedChild(LockedProgram one) => one.Record.Parent?.Sender is not null;
+    }
+
+    /// <summary>Deletes programs whose children the caller deletes too.</summary>
+    public static void Remove(SqlTransaction transaction, List<LockedProgram> programs, bool isReplacement = false)
+    {
+        if (programs.Count == 0)
+            return;
+        IEnumerable<LockedProgram> failed = programs.Where(program => program.Record.State.LastFailure is not null);
+        foreach (IGrouping<long, LockedProgram> ofTenant in failed.GroupBy(one => one.Tenant).OrderBy(one => one.Key))
+            FailureTable.Forget(transaction, ofTenant.Key, [.. ofTenant.Select(program => program.Instance)]);
+        DeletionLog.Add(transaction, programs, isReplacement);
+        RemoveRows(transaction, programs);
+        long[] instances = [.. programs.Select(program => program.Instance)];
+        foreach (LockedProgram program in programs)
+            EndWatches(transaction, program);
+        foreach (long tenant in programs.Select(program => program.Tenant).Distinct())
+            RunTable.Detach(transaction, tenant, instances);
+
+        // A one-shot program has a deployment of its own, under its own name.
+        List<LockedProgram> scripts = programs.FindAll(program =>
+            program.Record.Origin.Kind == ProgramKind.OneShot
+            && program.Record.Origin.Deployment == program.Record.Id.Name
+        );
+        foreach (LockedProgram script in scripts)
+        {
+            TenantTable.Lock(transaction, script.Tenant);
+            DeploymentTable.Delete(transaction, script.Tenant, script.Record.Origin.Deployment);
+            // The programs that it has started outlive its deployment, and so its pause.
+            PauseTable.Unpark(transaction, $"{script.Tenant}", script.Record.Origin.Deployment);
+        }
+        foreach (string tenant in scripts.Select(script => script.Record.Id.Tenant).Distinct())
+            Revisions.Advance(transaction, tenant);
+    }
+
+    /// <summary>Takes programs out of the catalog and of their tenants' usage, and tells nobody.</summary>
+    public static void RemoveRows(SqlTransaction transaction, List<LockedProgram> programs)
+    {
+        long[] instances = [.. programs.Select(program => program.Instance)];
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_tombstone (instance, tenant) SELECT instance, tenant FROM iridium_program
+            WHERE instance IN {instances}
+            """
+        );
+        transaction.Add($"DELETE FROM iridium_program WHERE instance IN {instances}");
+        OriginTable.DeleteUnused(transaction, [.. programs.Select(program => program.Origin).Distinct()]);
+        foreach (IGrouping<long, LockedProgram> tenant in programs.GroupBy(program => program.Tenant))
+        {
+            var freed = new TenantUsage { Programs = -tenant.Count() };
+            TenantTable.AddUsage(transaction, $"id = {tenant.Key}", freed);
+        }
+    }
+
+    /// <summary>Notifies the program's watchers, and drops the calls that a successor would otherwise get.</summary>
+    public static void EndWatches(SqlTransaction transaction, LockedProgram program)
+    {
+        Notices.AnnounceEnd(transaction, $"{program.Tenant}", program.Record.Id.Name);
+        Notices.DeleteByTarget(transaction, $"{program.Tenant}", program.Record.Id.Name);
+    }
+
+    private Task<bool> PurgePageAsync(SqlText condition) =>
+        database.WriteIfAnyAsync(
+            "delete",
+            $"SELECT instance FROM iridium_tombstone WHERE {condition} ORDER BY instance LIMIT {PageSize}",
+            PurgePageAsync
+        );
+
+    private static async ValueTask<bool> PurgePageAsync(SqlTransaction transaction, long[] page)
+    {
+        transaction.AllowReserve();
+        DeletionLog.Hold(transaction);
+        // A job and the sweep can purge the same program. The lock makes them take turns instead of deadlocking.
+        SqlQuery<(long Tenant, long Instance)> locked = transaction.Add(
+            $"SELECT tenant, instance FROM iridium_tombstone WHERE instance IN {page} ORDER BY instance {Db.Lock}",
+            row => (row.Long("tenant"), row.Long("instance"))
+        );
+        bool hadOrphans = await DeleteOrphansAsync(transaction, page);
+        List<SqlStatement> deletions = [];
+        foreach (IGrouping<long, long> tenant in locked.Rows.GroupBy(one => one.Tenant, one => one.Instance))
+        {
+            SqlText areOwned = $"tenant = {tenant.Key} AND instance IN {tenant.ToArray()}";
+            deletions.AddRange(
+                DataTables.Select(table => transaction.Add(Db.DeletePage(table, areOwned, MaxPurgedRows)))
+            );
+            await transaction.FlushAsync();
+            if (deletions.Sum(deletion => deletion.Changes) >= MaxPurgedRows)
+                break;
+        }
+        transaction.Add($"DELETE FROM iridium_tombstone WHERE instance IN {page} AND {HasNoData} AND NOT {HasOrphans}");
+        await transaction.FlushAsync();
+        return hadOrphans || page.Length == PageSize || deletions.Sum(deletion => deletion.Changes) >= MaxPurgedRows;
+    }
+
+    /// <returns>Whether there were any.</returns>
+    private static async ValueTask<bool> DeleteOrphansAsync(SqlTransaction transaction, long[] page)
+    {
+        List<long> orphans = await transaction.QueryAsync<long>(
+            $"""
+            SELECT c.instance FROM iridium_tombstone CROSS JOIN iridium_program c
+            WHERE iridium_tombstone.instance IN {page} AND {IsOrphan} LIMIT {PageSize}
+            """
+        );
+        if (orphans.Count == 0)
+            return false;
+        List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, orphans);
+        DeleteWithChildren(transaction, locked);
+        // Nodes find the activations of deleted programs with their next leases.
+        IEnumerable<LockedProgram> active = locked.Where(program => program.Record.State.Owner is not null);
+        foreach (string tenant in active.Select(program => program.Record.Id.Tenant).Distinct())
+            Revisions.Advance(transaction, tenant);
+        return true;
+    }
+}

@@ -1,0 +1,179 @@
+using Iridium.Actors.Engine.Store.Sql;
+
+namespace Iridium.Actors.Engine.Store;
+
+/// <summary>
+/// The snapshots at which a program's history could begin. A sequence number of 0 is the program's start.
+/// </summary>
+/// <param name="Previous">The one before the latest, which recovery falls back to.</param>
+/// <param name="BySize">The earliest from which the history fits the size limit; null if none does.</param>
+/// <param name="ByAge">The latest that is older than the age limit.</param>
+/// <param name="NextAt">The time of the earliest that is within the age limit, unless that is the latest.</param>
+/// <param name="Cutoff">The age limit.</param>
+internal sealed record HistoryBounds(
+    long Previous,
+    long? BySize,
+    long ByAge,
+    DateTimeOffset? NextAt,
+    DateTimeOffset Cutoff
+)
+{
+    public long Start => Math.Min(Previous, Math.Max(BySize ?? Previous, ByAge));
+
+    /// <summary>The start of all history since the cutoff; null if that exceeds the size limit.</summary>
+    public long? WholeStart => BySize <= ByAge ? ByAge : null;
+}
+
+/// <summary>
+/// Prunes history by size and age. Its queries start at the oldest snapshot and stop at the first one that is kept.
+/// </summary>
+internal static class HistoryRetention
+{
+    /// <summary>The pins of a program that have not passed the age limit.</summary>
+    private static SqlText Pins(long instance, DateTimeOffset cutoff) =>
+        $"""
+            FROM iridium_snapshot pin WHERE {Owned.By(instance)} AND pin.written_at >= {cutoff}
+                AND pin.pinned_after IS NOT NULL
+            """;
+
+    public static DateTimeOffset Cutoff(DateTimeOffset now, TimeSpan retention) =>
+        now - DateTimeOffset.MinValue > retention ? now.ToUniversalTime() - retention : DateTimeOffset.MinValue;
+
+    /// <summary>
+    /// Keeps the history up to a new snapshot until that passes the age limit, unless too much is pinned already.
+    /// </summary>
+    /// <param name="after">The snapshot at which the pinned history begins.</param>
+    /// <remarks>Earlier pins win, because the first of a series of failures is the one that shows its cause.</remarks>
+    public static void Pin(
+        SqlTransaction transaction,
+        long instance,
+        long after,
+        long snapshot,
+        long maxBytes,
+        DateTimeOffset cutoff
+    ) =>
+        transaction.Add(
+            $"""
+            UPDATE iridium_snapshot SET pinned_after = {after}
+            WHERE {Owned.By(instance)} AND sequence = {snapshot} AND {maxBytes} > (
+                SELECT COALESCE(SUM(pin.bytes_before + length(pin.data) - COALESCE((SELECT s.bytes_before
+                    FROM iridium_snapshot s WHERE {Owned.By(instance)} AND s.sequence = pin.pinned_after), 0)), 0)
+                {Pins(instance, cutoff)})
+            """
+        );
+
+    /// <summary>Returns one row, or none if the program has no snapshot.</summary>
+    public static SqlQuery<HistoryBounds> FindBounds(
+        SqlTransaction transaction,
+        long instance,
+        long maxBytes,
+        DateTimeOffset cutoff
+    )
+    {
+        SqlText earlier = $"FROM iridium_snapshot s WHERE {Owned.By(instance)} AND s.sequence < latest.sequence";
+        SqlText firstRecent = $"{earlier} AND s.written_at >= {cutoff} ORDER BY s.sequence LIMIT 1";
+        return transaction.Add(
+            $"""
+            SELECT COALESCE((SELECT MAX(s.sequence) {earlier}), 0) AS previous,
+                CASE WHEN latest.total <= {maxBytes} THEN 0
+                    ELSE (SELECT s.sequence {earlier} AND s.bytes_before >= latest.total - {maxBytes}
+                    ORDER BY s.sequence LIMIT 1) END AS by_size,
+                COALESCE((SELECT MAX(a.sequence) FROM iridium_snapshot a
+                    WHERE {Owned.By(instance)} AND a.sequence < COALESCE((SELECT s.sequence {firstRecent}),
+                        latest.sequence)), 0) AS by_age,
+                (SELECT s.written_at {firstRecent}) AS next_at
+            FROM (SELECT sequence, bytes_before + length(data) AS total FROM iridium_snapshot
+                WHERE {Owned.By(instance)}
+                ORDER BY sequence DESC LIMIT 1) latest
+            """,
+            row => new HistoryBounds(
+                row.Long("previous"),
+                row.LongOrNull("by_size"),
+                row.Long("by_age"),
+                row.TimeOrNull("next_at"),
+                cutoff
+            )
+        );
+    }
+
+    /// <summary>
+    /// Deletes the segments that begin before a time, even pinned ones, unless recovery or a waiting call needs them.
+    /// </summary>
+    public static async ValueTask DropBeforeAsync(SqlTransaction transaction, long instance, DateTimeOffset cutoff)
+    {
+        SqlText isOld = $"{Owned.ByOuter} AND written_at < {cutoff}";
+        long start = await transaction.FindAsync<long>(
+            $"""
+            SELECT (SELECT MIN(sequence) FROM iridium_snapshot WHERE {Owned.ByOuter}
+                AND sequence <= history_end AND (written_at >= {cutoff} OR sequence = history_end))
+            FROM iridium_program WHERE instance = {instance}
+                AND (EXISTS (SELECT 1 FROM iridium_snapshot WHERE {isOld})
+                    OR EXISTS (SELECT 1 FROM iridium_journal WHERE {isOld}))
+            """
+        );
+        if (start == 0)
+            return;
+        transaction.Add($"DELETE FROM iridium_journal WHERE {Owned.By(instance)} AND sequence <= {start}");
+        transaction.Add($"DELETE FROM iridium_snapshot WHERE {Owned.By(instance)} AND sequence < {start}");
+        transaction.Add(
+            $"""
+            UPDATE iridium_snapshot SET pinned_after = CASE WHEN sequence > {start} THEN {start} END
+            WHERE {Owned.By(instance)} AND pinned_after < {start}
+            """
+        );
+    }
+
+    /// <summary>
+    /// Makes all before the previous snapshot of an imported program history, unless one of its calls may wait.
+    /// </summary>
+    public static void MarkImported(SqlTransaction transaction, long instance) =>
+        transaction.Add(
+            $"""
+            UPDATE iridium_program SET history_end = COALESCE(
+                (SELECT sequence FROM iridium_snapshot WHERE {Owned.ByOuter} ORDER BY sequence DESC
+                    LIMIT 1 OFFSET 1), 0)
+            WHERE instance = {instance} AND waits_at IS NULL AND (wake_at IS NULL OR wake_at > {Db.Now})
+            """
+        );
+
+    /// <summary>Deletes what precedes the history's new start, and tells the sweep when to look again.</summary>
+    /// <param name="waiting">
+    /// The bounds for the start of the oldest call that waits. A retry needs the history from there, so it is kept if
+    /// it fits their size limit.
+    /// </param>
+    public static void Prune(
+        SqlTransaction transaction,
+        long instance,
+        List<HistoryBounds> found,
+        HistoryBounds? waiting = null
+    )
+    {
+        if (found is not [{ Previous: > 0 } bounds])
+            return;
+        long start = Math.Min(bounds.Start, waiting?.WholeStart ?? long.MaxValue);
+        DateTimeOffset? nextAt = start < bounds.Start ? waiting!.NextAt : bounds.NextAt;
+        SqlText pins = Pins(instance, bounds.Cutoff);
+        SqlText oldSnapshots = $"""
+            FROM iridium_snapshot WHERE {Owned.By(instance)} AND sequence < {start}
+            AND NOT EXISTS (SELECT 1 {pins} AND iridium_snapshot.sequence BETWEEN pin.pinned_after AND pin.sequence)
+            """;
+        SqlText oldEntries = $"""
+            FROM iridium_journal WHERE {Owned.By(instance)} AND sequence <= {start}
+            AND NOT EXISTS (SELECT 1 {pins} AND pin.sequence >= iridium_journal.sequence
+                AND pin.pinned_after < iridium_journal.sequence)
+            """;
+        transaction.Add(
+            $"""
+            UPDATE iridium_program SET oldest_at = COALESCE(
+                CASE WHEN oldest_at IS NULL OR {nextAt} < oldest_at THEN {nextAt} ELSE oldest_at END,
+                (SELECT MIN(pin.written_at) {pins})),
+                history_end = {Math.Min(bounds.Previous, waiting?.WholeStart ?? long.MaxValue)}
+            WHERE instance = {instance}
+            """
+        );
+        if (start == 0)
+            return;
+        transaction.Add($"DELETE {oldEntries}");
+        transaction.Add($"DELETE {oldSnapshots}");
+    }
+}

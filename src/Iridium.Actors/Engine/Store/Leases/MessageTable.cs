@@ -1,0 +1,79 @@
+using Iridium.Actors.Engine.Store.Sql;
+
+namespace Iridium.Actors.Engine.Store;
+
+/// <summary>A message that one node has left for another.</summary>
+/// <param name="Sender">The id of the node that has written it.</param>
+internal sealed record StoredMessage(long Number, long Sender, byte[] Data);
+
+/// <summary>
+/// Carries messages between a standby and the other nodes, in place of a connection. As on a network, a message can be
+/// lost, late or repeated, so nothing durable depends on a row.
+/// </summary>
+internal sealed class MessageTable(SqlDatabase database)
+{
+    /// <summary>
+    /// An older message is not delivered, because its sender has repeated it by then. This also keeps a reading from
+    /// passing over all the deleted rows that an open snapshot retains.
+    /// </summary>
+    private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(5);
+
+    private const int PageRows = 512;
+
+    /// <summary>A page takes no further message beyond this size.</summary>
+    private const int PageBytes = 4 << 20;
+
+    private static readonly SqlText IsExpired = $"written_at < (SELECT {Db.NowPlus(-Lifetime)})";
+
+    /// <summary>Selects a message whose recipient has ended, or has not read it in time.</summary>
+    public static readonly SqlText Sweepable =
+        $"SELECT 1 FROM iridium_message WHERE {IsExpired} ORDER BY written_at LIMIT 1";
+
+    // With one lane, the messages of a tenant are numbered in the order in which they were sent.
+    private readonly Batcher<SqlText, SqlStatement> _writes = new(database, lanes: 1, inserts =>
+        database.WriteAsync("relay", write => ValueTask.FromResult(Array.ConvertAll(inserts, one => write.Add(one))))
+    );
+
+    /// <param name="tenant">Whose turns the write and the read take.</param>
+    public Task WriteAsync(string tenant, long sender, long recipient, byte[] data) =>
+        _writes.RunAsync(
+            tenant,
+            $"""
+            INSERT INTO iridium_message (sender, recipient, party, written_at, data)
+            VALUES ({sender}, {recipient}, {tenant}, {Db.Now}, {data})
+            """
+        );
+
+    /// <summary>Reads a page of a node's messages. Those of each tenant keep their order.</summary>
+    /// <remarks>
+    /// The page takes the oldest message of each tenant, the smallest first, then the next of each, and so on. In the
+    /// order of their numbers, one tenant's backlog would delay all others until their messages expire.
+    /// </remarks>
+    public Task<IReadOnlyList<StoredMessage>> ReadAsync(long recipient) =>
+        database.QueryAsync(
+            $"""
+            SELECT number, sender, data FROM iridium_message WHERE number IN (
+                SELECT number FROM (
+                    SELECT number, turn, bytes, SUM(bytes) OVER (ORDER BY turn, bytes, number) - bytes AS earlier_bytes
+                    FROM (
+                        SELECT number, length(data) AS bytes,
+                            ROW_NUMBER() OVER (PARTITION BY party ORDER BY number) AS turn
+                        FROM iridium_message {Db.Index("iridium_message_recipient")}
+                        WHERE recipient = {recipient} AND written_at >= (SELECT {Db.NowPlus(-Lifetime)})) waiting
+                    ) in_turns
+                WHERE earlier_bytes < {PageBytes} ORDER BY turn, bytes, number LIMIT {PageRows})
+            ORDER BY number
+            """,
+            row => new StoredMessage(row.Long("number"), row.Long("sender"), row.Bytes("data"))
+        );
+
+    public Task DeleteAsync(long[] numbers) =>
+        database.DeleteAsync($"DELETE FROM iridium_message WHERE number {Db.InFew(numbers)}");
+
+    /// <returns>Whether there may be more.</returns>
+    public Task<bool> SweepAsync() => database.WriteIfAnyAsync("sweep", Sweepable, async (transaction, _) =>
+        {
+            transaction.AllowReserve();
+            return await transaction.ExecuteAsync(Db.DeletePage("iridium_message", IsExpired, PageRows)) == PageRows;
+        });
+}

@@ -1,0 +1,356 @@
+using Iridium.Actors.Engine.Diagnostics;
+using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Events;
+using Iridium.Actors.Features.Failures;
+using Microsoft.Extensions.Logging;
+
+namespace Iridium.Actors.Engine.Store;
+
+/// <summary>
+/// What one node knows about the bytes of one tenant: the last count, and what the node has added since that began.
+/// It is thread-safe.
+/// </summary>
+/// <remarks>
+/// <para>
+/// Their sum admits a write, but only a fresh count refuses one, because what was added may have become history.
+/// </para>
+/// <para>
+/// A node does not see what the others add. It counts before it admits more than a quarter of the limit, so a tenant
+/// overshoots by at most that much for each node, plus what is being written during a count.
+/// </para>
+/// <para>A tenant that this node neither changes nor refuses has no timer, and is never counted.</para>
+/// </remarks>
+internal sealed class StorageAccount(string tenant, SqlDatabase database, SemaphoreSlim scans, ILogger logger)
+{
+    /// <summary>Keeps a tiny limit from having every commit counted.</summary>
+    private const long MinShareBytes = 64 << 10;
+
+    /// <summary>Each time that a count has read this many rows, the pause after it is a second longer.</summary>
+    private const double RowsPerSecond = 20_000;
+
+    /// <summary>The pauses after which even a small change is counted. Usage is sampled once a minute.</summary>
+    private const int MaxPauses = 60;
+
+    private static readonly TimeSpan MinPause = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _gate = new();
+    private StorageCount _count;
+    private TimeSpan? _countedAt;
+    private TimeSpan? _routineAt;
+    private Task? _counting;
+    private TenantLimits? _limits;
+    private long? _defaultLimit;
+
+    /// <summary>
+    /// The count in the tenant's row, which may be another node's, and older or newer than this one's.
+    /// </summary>
+    private StorageCount _observed;
+
+    private long _added;
+    private long _addedHistory;
+
+    /// <summary>
+    /// Unlike <see cref="_added"/>, it includes writes in flight, so that they cannot all take the same room.
+    /// </summary>
+    private long _admitted;
+
+    private bool _isChanged;
+    private bool _isWatching;
+
+    /// <param name="Budget">For history; null if the tenant has the default.</param>
+    private sealed record TenantRow(long Id, long StoredBytes, long HistoryBytes, long? Budget);
+
+    /// <summary>This node's last count; zero if it has made none.</summary>
+    public StorageCount Count
+    {
+        get
+        {
+            lock (_gate)
+                return _count;
+        }
+    }
+
+    /// <summary>The last count, as if all that this node has added since were of each kind that has a limit.</summary>
+    public StorageCount Estimate
+    {
+        get
+        {
+            lock (_gate)
+            {
+                long growth = Math.Max(0, _observed.Stored - _count.Stored) + Uncounted;
+                return _count with
+                {
+                    Stored = _count.Stored + growth,
+                    Code = _count.Code + growth,
+                    History = Math.Max(_count.History, _observed.History) + _added + _addedHistory,
+                };
+            }
+        }
+    }
+
+    public bool MayBeNearlyFull => Estimate.Stored * 100 / HealthSweep.NearlyFullPercent >= _limits?.MaxStoredBytes;
+
+    private long Uncounted => Math.Max(_added, _admitted);
+
+    private TimeSpan Pause => MinPause * (1 + _count.Rows / RowsPerSecond);
+
+    private TimeSpan Age => database.Environment.Elapsed - _countedAt ?? TimeSpan.MaxValue;
+
+    /// <summary>Takes note of the tenant's row.</summary>
+    /// <param name="limits">Its effective limits.</param>
+    /// <param name="defaultLimit">The limit of stored bytes that it has if its row has none.</param>
+    public void Observe(TenantUsage usage, TenantLimits limits, long? defaultLimit)
+    {
+        bool hasNewBudget;
+        lock (_gate)
+        {
+            hasNewBudget = limits.MaxHistoryBytes != _limits?.MaxHistoryBytes;
+            _observed = new StorageCount(usage.StoredBytes, usage.HistoryBytes);
+            _limits = limits;
+            _defaultLimit = defaultLimit;
+        }
+        if (hasNewBudget && Estimate.History > limits.MaxHistoryBytes)
+            Add(0, 0);
+    }
+
+    public void Add(long storedBytes, long historyBytes)
+    {
+        bool wasWatching;
+        bool mustCount;
+        lock (_gate)
+        {
+            _added += storedBytes;
+            _addedHistory += historyBytes;
+            _isChanged = true;
+            wasWatching = _isWatching;
+            _isWatching = true;
+            mustCount = _counting is null && _limits?.MaxStoredBytes is { } limit && _added > ShareOf(limit);
+        }
+        if (!wasWatching)
+            _ = WatchAsync();
+        if (mustCount)
+            _ = TryAsync(JoinCountAsync);
+    }
+
+    /// <summary>Decides whether bytes may be added. It waits for a count if the last one leaves that open.</summary>
+    /// <returns>The count that refuses them; null if they are admitted.</returns>
+    public async Task<StorageCount?> AdmitAsync(StorageNeed need, long bytes, long limit)
+    {
+        for (bool hasCounted = false; ; hasCounted = true)
+        {
+            TimeSpan wait = TimeSpan.Zero;
+            lock (_gate)
+            {
+                if (Age < Pause && !_count.HasRoom(need, bytes, limit))
+                    return _count;
+                // Programs can add faster than they are counted, so a request without bytes waits only once.
+                if (hasCounted && bytes == 0)
+                    return null;
+                bool isWithinShare =
+                    bytes == 0 || Uncounted == 0 || hasCounted && _admitted == 0 || Uncounted + bytes <= ShareOf(limit);
+                bool fits =
+                    Estimate.HasRoom(need, bytes, limit)
+                    || hasCounted && _count.HasRoom(need, _admitted + bytes, limit);
+                if (isWithinShare && fits)
+                {
+                    _admitted += bytes;
+                    return null;
+                }
+                if (isWithinShare && Age < Pause)
+                    wait = Pause - Age;
+            }
+            await CountAfterAsync(wait).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Starts a count in the background, unless the last one is fresh.</summary>
+    public void Refresh()
+    {
+        lock (_gate)
+        {
+            if (_counting is not null || Age < Pause)
+                return;
+        }
+        _ = TryAsync(JoinCountAsync);
+    }
+
+    /// <summary>Brings the tenant's row up to date for a reader, if the tenant is small enough to wait for.</summary>
+    public Task CountIfSmallAsync(TenantUsage stored)
+    {
+        const int TypicalRowBytes = 200;
+        double rows;
+        lock (_gate)
+            rows = _countedAt is null ? (stored.StoredBytes + stored.HistoryBytes) / TypicalRowBytes : _count.Rows;
+        if (rows <= RowsPerSecond)
+            return CountAsync();
+        Refresh();
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Returns a count that has begun after this call.</summary>
+    public async Task<StorageCount> CountAsync()
+    {
+        if (Volatile.Read(ref _counting) is { } earlier)
+            await earlier.ConfigureAwait(false);
+        await JoinCountAsync().ConfigureAwait(false);
+        return Count;
+    }
+
+    /// <summary>Counts, and removes the oldest history, ids and deletions that exceed their limits.</summary>
+    public async Task MaintainAsync()
+    {
+        StorageCount count = await CountAsync().ConfigureAwait(false);
+        // The budget is read again, because this node may have missed that it was raised.
+        if (await ReadTenantAsync().ConfigureAwait(false) is not { } row)
+            return;
+        if ((row.Budget ?? _defaultLimit) is { } budget && count.History > budget)
+        {
+            await new HistoryBudget(database, ScanOf(row)).EnforceAsync(budget).ConfigureAwait(false);
+            await CountAsync().ConfigureAwait(false);
+        }
+        int most = database.Storage.MaxEventIds;
+        await DeletionLog.TrimAsync(database, tenant, most).ConfigureAwait(false);
+        // The age limit and erasures also leave ids behind, in a tenant that never reaches its budget.
+        if (count.Rows + StorageScan.PageRows > most / EventLog.WebhookDivisor)
+            await new EventLog(database).TrimIdsAsync(row.Id).ConfigureAwait(false);
+    }
+
+    private static long ShareOf(long limit) => Math.Max(limit / 4, MinShareBytes);
+
+    /// <summary>
+    /// Maintains the tenant for as long as it changes. After a failure, the next change starts it again.
+    /// </summary>
+    private async Task WatchAsync()
+    {
+        RequestMeter.Exempt();
+        TimeSpan rested = TimeSpan.Zero;
+        while (true)
+        {
+            await Task.Delay(MinPause, database.Environment.Time).ConfigureAwait(false);
+            rested += MinPause;
+            lock (_gate)
+            {
+                if (!IsMaintenanceDue(rested))
+                    continue;
+                _isChanged = false;
+                _routineAt = null;
+            }
+            TimeSpan began = database.Environment.Elapsed;
+            // A count that runs into the store's timeout must not occupy a reader again at once.
+            if (!await TryAsync(MaintainAsync).ConfigureAwait(false))
+                await Task.Delay(10 * (database.Environment.Elapsed - began), database.Environment.Time)
+                    .ConfigureAwait(false);
+            rested = TimeSpan.Zero;
+            lock (_gate)
+            {
+                _isWatching = _isChanged;
+                if (!_isWatching)
+                    return;
+            }
+        }
+    }
+
+    private bool IsMaintenanceDue(TimeSpan rested)
+    {
+        // Other nodes learn of growth only from a count, so one is made well before this node's share is used.
+        bool hasGrown = _added > _limits?.MaxStoredBytes / 16;
+        bool mayExceedBudget = Estimate.History > _limits?.MaxHistoryBytes;
+        bool isUrgent = hasGrown || mayExceedBudget;
+        if (_countedAt is not null && rested < (isUrgent ? Pause : MaxPauses * Pause))
+            return false;
+        if (isUrgent || MayBeNearlyFull)
+            return true;
+        _routineAt ??= database.Storage.ReserveRoutineCount();
+        return database.Environment.Elapsed >= _routineAt;
+    }
+
+    private async Task<bool> TryAsync(Func<Task> work)
+    {
+        try
+        {
+            await work().ConfigureAwait(false);
+            return true;
+        }
+        catch (Exception failure)
+        {
+            // The store's session reports outages.
+            if (failure is not (StoreUnavailableException or ObjectDisposedException))
+                logger.OperationFailed(failure, $"Counting the stored bytes of tenant {tenant}");
+            return false;
+        }
+    }
+
+    /// <summary>All who wait for the end of the same pause share one count.</summary>
+    private async Task CountAfterAsync(TimeSpan wait)
+    {
+        TimeSpan? before;
+        lock (_gate)
+            before = _countedAt;
+        await Task.Delay(wait, database.Environment.Time).ConfigureAwait(false);
+        lock (_gate)
+        {
+            if (_countedAt != before)
+                return;
+        }
+        await JoinCountAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Returns the count that is running, or starts one.</summary>
+    private Task JoinCountAsync()
+    {
+        var started = new TaskCompletionSource<Task>();
+        Task counting = started.Task.Unwrap();
+        if (Interlocked.CompareExchange(ref _counting, counting, null) is { } running)
+            return running;
+        started.SetResult(CountOnceAsync());
+        return counting;
+    }
+
+    private async Task CountOnceAsync()
+    {
+        RequestMeter.Exempt();
+        (long Added, long History, long Admitted) before;
+        lock (_gate)
+            before = (_added, _addedHistory, _admitted);
+        try
+        {
+            StorageCount count = default;
+            if (await ReadTenantAsync().ConfigureAwait(false) is { } row)
+            {
+                count = await ScanOf(row).CountAsync().ConfigureAwait(false);
+                // On a full disk the count still holds for this node.
+                if ((count.Stored, count.History) != (row.StoredBytes, row.HistoryBytes))
+                    await TryAsync(() => SaveAsync(row.Id, count)).ConfigureAwait(false);
+            }
+            lock (_gate)
+            {
+                _count = count;
+                _observed = count;
+                _countedAt = database.Environment.Elapsed;
+                _added -= before.Added;
+                _addedHistory -= before.History;
+                _admitted -= before.Admitted;
+            }
+        }
+        finally
+        {
+            Volatile.Write(ref _counting, null);
+        }
+    }
+
+    private StorageScan ScanOf(TenantRow row) => new(database, scans, row.Id, tenant);
+
+    private Task<TenantRow?> ReadTenantAsync() =>
+        database.FindAsync<TenantRow>(
+            $"""
+            SELECT id, stored_bytes, history_bytes, COALESCE(max_history_bytes, max_stored_bytes) AS budget
+            FROM iridium_tenant WHERE name = {tenant}
+            """
+        );
+
+    private Task<int> SaveAsync(long id, StorageCount count) =>
+        database.ExecuteAsync(
+            "count",
+            $"UPDATE iridium_tenant SET stored_bytes = {count.Stored}, history_bytes = {count.History} WHERE id = {id}"
+        );
+}

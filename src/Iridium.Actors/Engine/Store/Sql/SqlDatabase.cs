@@ -1,0 +1,344 @@
+using System.Data.Common;
+using System.Diagnostics;
+using System.Runtime.CompilerServices;
+using Iridium.Actors.Engine.Diagnostics;
+using Microsoft.Extensions.Logging;
+using Npgsql;
+
+namespace Iridium.Actors.Engine.Store.Sql;
+
+/// <summary>
+/// Runs transactions on one database, with a timeout, and reports its errors as
+/// <see cref="StoreUnavailableException"/>.
+/// </summary>
+/// <remarks>
+/// A transaction's body may be run again after a rollback, and must await nothing except its
+/// <see cref="SqlTransaction"/>. It never runs in its caller's context, so it needs no <c>ConfigureAwait</c>.
+/// </remarks>
+internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IAsyncDisposable
+{
+    // The operations that keep a node's lease. They get a connection before all others.
+    public const string LeaseWrite = "lease";
+    public const string LeaseRead = "read leases";
+
+    private readonly Lock _gate = new();
+    private readonly ReceiptChain _receipts = new();
+    private Task<string>? _opening;
+
+    public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(30);
+
+    public StoreLocation Location => location;
+
+    /// <summary>The source of the ids and epochs that this process writes.</summary>
+    public NodeEnvironment Environment { get; init; } = NodeEnvironment.Default;
+
+    /// <summary>How many batches of commits can usefully be in flight at once. Each occupies one <i>lane</i>.</summary>
+    public virtual int Lanes => 1;
+
+    /// <summary>How many of the <see cref="Lanes"/> one tenant may occupy; see <see cref="CommitQueue"/>.</summary>
+    public virtual int LanesOfTenant => 2;
+
+    /// <inheritdoc cref="ReceiptChain.Generation"/>
+    public long Generation => _receipts.Generation;
+
+    /// <summary>
+    /// Whether the store has gone back in time. All writes then fail, until <see cref="AcceptRewindAsync"/>.
+    /// </summary>
+    public bool HasGoneBack => _receipts.IsBroken;
+
+    /// <summary>The number of the latest deletion that this process has seen committed.</summary>
+    public HighWaterMark LatestDeletion { get; } = new();
+
+    /// <summary>What this process knows about the bytes that tenants store.</summary>
+    public StorageMeter Storage
+    {
+        get
+        {
+            if (field is null)
+                Interlocked.CompareExchange(ref field, new StorageMeter(this, logger), null);
+            return field;
+        }
+    }
+
+    protected ILogger Logger => logger;
+
+    /// <summary>The number of reads that run at once.</summary>
+    protected virtual int Readers => 2;
+
+    public static SqlDatabase Create(
+        StoreLocation location,
+        ILogger logger,
+        Action<NpgsqlDataSourceBuilder>? configure = null
+    ) =>
+        location.Dialect == SqlDialect.Sqlite
+            ? new SqliteDatabase(location, logger)
+            : new PostgreSqlDatabase(location, logger, configure);
+
+    /// <summary>Checks or migrates the schema, once, and returns the store's id.</summary>
+    public Task<string> OpenAsync()
+    {
+        lock (_gate)
+        {
+            if (_opening is null or { IsFaulted: true } or { IsCanceled: true })
+                _opening = Task.Run(OpenOnceAsync);
+            return _opening;
+        }
+    }
+
+    /// <summary>Runs a transaction that sees one snapshot of the database and takes no locks.</summary>
+    /// <param name="subject">What it is about. Tests choose by this and the operation which one fails.</param>
+    public virtual async Task<T> ReadAsync<T>(
+        Func<SqlTransaction, ValueTask<T>> body,
+        object? subject = null,
+        [CallerMemberName] string operation = ""
+    )
+    {
+        await OpenAsync().ConfigureAwait(false);
+        Task<T> reading = RequestMeter.Current is { } request
+            ? request.ReadAsync(() => RunAsync(operation, body, isWrite: false), Readers, Timeout)
+            : RunAsync(operation, body, isWrite: false);
+        return await TranslateErrorsAsync(reading).ConfigureAwait(false);
+    }
+
+    /// <summary>Adds queries for each of some items to one transaction, and returns them when it has run.</summary>
+    public Task<T[]> ReadEachAsync<TItem, T>(string operation, TItem[] items, Func<SqlTransaction, TItem, T> query) =>
+        ReadAsync(read => ValueTask.FromResult(Array.ConvertAll(items, item => query(read, item))), items, operation);
+
+    /// <summary>Runs a read transaction without creating or migrating the schema.</summary>
+    public Task<T> InspectAsync<T>(Func<SqlTransaction, ValueTask<T>> body) =>
+        TranslateErrorsAsync(RunAsync(body, isWrite: false));
+
+    public async Task<IReadOnlyList<T>> QueryAsync<T>(
+        SqlText sql,
+        Func<SqlRow, T> map,
+        [CallerMemberName] string operation = ""
+    ) =>
+        await ReadAsync(transaction => ValueTask.FromResult(transaction.Add(sql, map).Rows), sql, operation)
+            .ConfigureAwait(false);
+
+    /// <summary>Runs a query whose rows <see cref="SqlRow.As"/> can read.</summary>
+    public Task<IReadOnlyList<T>> QueryAsync<T>(SqlText sql, [CallerMemberName] string operation = "") =>
+        QueryAsync(sql, row => row.As<T>(), operation);
+
+    /// <summary>Returns the first row of a query; the default if there is none.</summary>
+    public async Task<T?> FindAsync<T>(SqlText sql, Func<SqlRow, T> map, [CallerMemberName] string operation = "") =>
+        await QueryAsync(sql, map, operation).ConfigureAwait(false) is [var row, ..] ? row : default;
+
+    public Task<T?> FindAsync<T>(SqlText sql, [CallerMemberName] string operation = "") =>
+        FindAsync(sql, row => row.As<T>(), operation);
+
+    /// <summary>Runs a write transaction, which is on disk when the task completes.</summary>
+    /// <param name="operation">What the transaction is for, as a tag of the metrics.</param>
+    /// <param name="subject">What it is about; see <see cref="ReadAsync"/>.</param>
+    /// <exception cref="SqlConflictException">The body has asked for it.</exception>
+    public virtual async Task<T> WriteAsync<T>(
+        string operation,
+        Func<SqlTransaction, ValueTask<T>> body,
+        object? subject = null
+    )
+    {
+        await OpenAsync().ConfigureAwait(false);
+        return await InTurnAsync(() => WriteWithReceiptAsync(operation, body)).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Continues from what a store that has gone back now holds, and makes all other processes notice. The caller must
+    /// first drop everything that it remembers of the store.
+    /// </summary>
+    /// <param name="repair">Adds statements to the transaction that accepts the loss.</param>
+    public async Task AcceptRewindAsync(Action<SqlTransaction> repair)
+    {
+        (_, long generation) = await TranslateErrorsAsync(RunAsync(ReplaceGeneration, isWrite: true))
+            .ConfigureAwait(false);
+        _receipts.Restart(generation);
+
+        // If the generation differs already, another process has noticed first, and replacing it would disturb that
+        // one. The revision is random too, because the next numbers may have been used in the lost history.
+        ValueTask<(string, long)> ReplaceGeneration(SqlTransaction transaction)
+        {
+            long fresh = Environment.Random.NextInt64(1L << 62);
+            transaction.Add(
+                $"""
+                UPDATE iridium_store SET revision = {fresh},
+                    generation = CASE generation WHEN {Generation} THEN {fresh} ELSE generation END
+                """
+            );
+            repair(transaction);
+            return StoreSchema.ReadIdentityAsync(transaction);
+        }
+    }
+
+    /// <returns>The number of rows that the statement has changed.</returns>
+    public async Task<int> ExecuteAsync(string operation, SqlText sql) =>
+        (await WriteAsync(operation, write => ValueTask.FromResult(write.Add(sql))).ConfigureAwait(false)).Changes;
+
+    /// <summary>Runs a write transaction that deletes data, and so must succeed on a full disk if it can.</summary>
+    public Task<T> DeleteAsync<T>(Func<SqlTransaction, ValueTask<T>> body) => WriteAsync("delete", transaction =>
+        {
+            transaction.AllowReserve();
+            return body(transaction);
+        });
+
+    /// <returns>The number of rows that the statement has changed.</returns>
+    public Task<int> DeleteAsync(SqlText sql) => DeleteAsync(transaction => transaction.ExecuteAsync(sql));
+
+    /// <summary>Looks for a page of work without taking a lock, and writes only if there is any.</summary>
+    /// <param name="query">Selects the ids for the body.</param>
+    /// <returns>False if there are none; otherwise what the body returns.</returns>
+    public async Task<bool> WriteIfAnyAsync(
+        string operation,
+        SqlText query,
+        Func<SqlTransaction, long[], ValueTask<bool>> body,
+        [CallerMemberName] string reader = ""
+    )
+    {
+        long[] page = [.. await QueryAsync<long>(query, reader).ConfigureAwait(false)];
+        return page.Length > 0
+            && await WriteAsync(operation, transaction => body(transaction, page)).ConfigureAwait(false);
+    }
+
+    /// <summary>Removes the copies of deleted rows from the database's log, if a node can do that.</summary>
+    public Task ScrubAsync() => InTurnAsync(() => TranslateErrorsAsync(TruncateLogAsync()));
+
+    /// <summary>Returns some free space to the file system.</summary>
+    /// <returns>Whether there is more.</returns>
+    public async Task<bool> ReclaimSpaceAsync()
+    {
+        await OpenAsync().ConfigureAwait(false);
+        return await TranslateErrorsAsync(VacuumAsync()).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Whether a transaction certainly rolled back, for a reason that may lie in the data of one of its statements.
+    /// </summary>
+    public abstract bool IsRejection(Exception? cause);
+
+    public abstract ValueTask DisposeAsync();
+
+    protected internal abstract Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite);
+
+    /// <summary>Runs a transaction of <see cref="LeaseWrite"/> or <see cref="LeaseRead"/>.</summary>
+    protected virtual Task<T> RunForLeaseAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite) =>
+        RunAsync(body, isWrite);
+
+    /// <summary>
+    /// Applies settings. It is called only after the database is known to be empty or a store of a supported version.
+    /// </summary>
+    protected internal abstract Task ConfigureAsync();
+
+    protected internal abstract Task<bool> VacuumAsync();
+
+    /// <returns>Whether the database has such a log.</returns>
+    protected virtual Task<bool> TruncateLogAsync() => Task.FromResult(false);
+
+    /// <summary>Says what an operator can do about an error; null if its own message is all that is known.</summary>
+    protected internal abstract string? Advise(Exception error);
+
+    /// <summary>The advice for a missing table or column, which the schema's version does not explain.</summary>
+    protected static string SchemaAdvice =>
+        "Its tables were altered. "
+        + "Restore a backup, choose another location, or delete the store if you no longer need its programs.";
+
+    private Task<T> RunAsync<T>(string operation, Func<SqlTransaction, ValueTask<T>> body, bool isWrite) =>
+        operation is LeaseWrite or LeaseRead ? RunForLeaseAsync(body, isWrite) : RunAsync(body, isWrite);
+
+    private Task<T> InTurnAsync<T>(Func<Task<T>> write) =>
+        RequestMeter.Current is { } request ? TranslateErrorsAsync(request.WriteAsync(write, Lanes, Timeout)) : write();
+
+    private async Task<T> WriteWithReceiptAsync<T>(string operation, Func<SqlTransaction, ValueTask<T>> body)
+    {
+        long start = Stopwatch.GetTimestamp();
+        ReceiptChain.Receipt receipt = _receipts.Begin();
+        WriteOutcome outcome = WriteOutcome.Unknown;
+        SqlTransaction? lastAttempt = null;
+        try
+        {
+            T result = await TranslateErrorsAsync(RunAsync(operation, WithReceipt, isWrite: true))
+                .ConfigureAwait(false);
+            outcome = WriteOutcome.Committed;
+            LatestDeletion.Raise(lastAttempt!.LatestDeletion?.Rows[0]);
+            StoreMetrics.RecordTransaction(location.Dialect.Name, operation, start, error: null);
+            return result;
+        }
+        catch (SqlConflictException unmet) when (unmet is { IsBlocked: false, Statement.Subject: ReceiptChain.Receipt })
+        {
+            outcome = WriteOutcome.WentBack;
+            throw new StoreUnavailableException(
+                $"The store {location} has gone back in time, so this write was rejected. Try again."
+            );
+        }
+        catch (StoreUnavailableException error)
+        {
+            StoreMetrics.RecordTransaction(location.Dialect.Name, operation, start, error.InnerException ?? error);
+            throw;
+        }
+        finally
+        {
+            _receipts.End(receipt, outcome);
+        }
+
+        ValueTask<T> WithReceipt(SqlTransaction transaction)
+        {
+            lastAttempt = transaction;
+            receipt.Write(transaction);
+            return body(transaction);
+        }
+    }
+
+    private async Task<string> OpenOnceAsync()
+    {
+        int version = await InspectAsync(read => StoreSchema.ReadVersionAsync(read, location)).ConfigureAwait(false);
+        await TranslateErrorsAsync(ConfigureAndMigrateAsync(version)).ConfigureAwait(false);
+        (string id, long generation) = await InspectAsync(StoreSchema.ReadIdentityAsync).ConfigureAwait(false);
+        _receipts.Restart(generation);
+        return id;
+    }
+
+    private async Task<bool> ConfigureAndMigrateAsync(int version)
+    {
+        await ConfigureAsync().ConfigureAwait(false);
+        if (version >= StoreSchema.Version)
+            return false;
+        bool isMigrated = await RunAsync(transaction => StoreSchema.MigrateAsync(transaction, location), isWrite: true)
+            .ConfigureAwait(false);
+        if (isMigrated)
+            logger.LogInformation(
+                "Migrated the store {Store} to schema version {Version}.",
+                location,
+                StoreSchema.Version
+            );
+        return isMigrated;
+    }
+
+    private async Task<T> TranslateErrorsAsync<T>(Task<T> operation)
+    {
+        try
+        {
+            return await operation.ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is TimeoutException or OperationCanceledException)
+        {
+            throw new StoreUnavailableException(
+                $"The store {location} did not respond within {Timeout.TotalSeconds} s. "
+                    + $"Check that it is running, and that no other process holds a lock on it.",
+                error
+            );
+        }
+        catch (Exception error)
+            when (error
+                    is DbException
+                        or IOException
+                        or UnauthorizedAccessException
+                        or OutOfMemoryException
+                        or ObjectDisposedException
+                        or System.Net.Sockets.SocketException
+            )
+        {
+            string reason = error is ObjectDisposedException ? "it is closed" : error.Message.TrimEnd('.');
+            throw new StoreUnavailableException(
+                $"The store {location} is unavailable: {reason}. {Advise(error)}".TrimEnd(),
+                error
+            );
+        }
+    }
+}

@@ -1,0 +1,272 @@
+using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Pauses;
+using Iridium.Actors.Features.Secrets;
+
+namespace Iridium.Actors.Engine.Store;
+
+/// <summary>A change to a tenant's settings. What is not set stays as it is.</summary>
+internal sealed record TenantChange
+{
+    public TenantLimits? Limits { get; init; }
+
+    public Grants? Grants { get; init; }
+
+    public bool? IsSuspended { get; init; }
+
+    public DateTimeOffset? LinksRevokedAt { get; init; }
+
+    /// <summary>Whether <see cref="Isolation"/> is set, which can be to null.</summary>
+    public bool SetsIsolation { get; init; }
+
+    public TenantIsolation? Isolation { get; init; }
+}
+
+/// <summary>Tenants, with their settings and usage.</summary>
+internal sealed class TenantTable(SqlDatabase database)
+{
+    /// <summary>
+    /// Returns an expression for the id of a tenant. It is null during an import, which hides the rows that have
+    /// arrived so far from every query that begins with the tenant's name.
+    /// </summary>
+    public static SqlText IdOf(string? name) =>
+        $"(SELECT id FROM iridium_tenant WHERE name = {name} AND NOT is_importing)";
+
+    /// <summary>Like <see cref="IdOf"/>, but also during an import, in which the tenant keeps its settings.</summary>
+    public static SqlText RowOf(string? name) => $"(SELECT id FROM iridium_tenant WHERE name = {name})";
+
+    private static readonly SqlText OfTenant = $"FROM iridium_usage u WHERE u.tenant = iridium_tenant.id";
+
+    private static readonly SqlText Programs = $"(SELECT CAST(COALESCE(SUM(u.programs), 0) AS BIGINT) {OfTenant})";
+
+    /// <summary>The programs of deleted deployments that their jobs have not removed yet.</summary>
+    private static readonly SqlText Deleted = $"""
+        (SELECT CAST(COALESCE(SUM(j.total - j.succeeded), 0) AS BIGINT) FROM iridium_job j
+            WHERE j.tenant = iridium_tenant.name AND j.status = 'running'
+                AND j.kind = 'delete_deployment' AND j.total > j.succeeded)
+        """;
+
+    /// <summary>
+    /// The programs that count toward a limit: those that are neither ended nor dormant. Deleted ones are exempt only
+    /// up to that limit, or else slow deletions would let a tenant keep any number of rows.
+    /// </summary>
+    /// <remarks>It reads an index entry for each that counts.</remarks>
+    private static SqlText Limited(long limit) =>
+        $"""
+            ((SELECT COUNT(*) FROM iridium_origin o CROSS JOIN iridium_program p {Db.Index("iridium_program_origin")}
+                WHERE o.tenant = iridium_tenant.id AND o.deleted_by IS NULL
+                    AND p.origin = o.id AND {StoredStatus.IsAlive("p")} AND p.is_dormant = FALSE)
+                + CASE WHEN {Deleted} > {limit} THEN {Deleted} - {limit} ELSE 0 END)
+            """;
+
+    private static readonly SqlText Select = $"""
+        SELECT name, max_programs, max_stored_bytes, max_program_memory_bytes, max_memory_bytes, max_fuel_per_call,
+            max_fuel_per_second, max_calls_per_second, max_concurrent_host_calls, max_concurrent_jobs,
+            {Programs} AS programs,
+            (SELECT CAST(COALESCE(SUM(u.calls), 0) AS BIGINT) {OfTenant}) AS calls,
+            (SELECT CAST(COALESCE(SUM(u.fuel), 0) AS BIGINT) {OfTenant}) AS fuel,
+            stored_bytes, history_bytes, max_history_bytes, grants, isolation, link_epoch,
+            {PauseTable.IsSuspended($"iridium_tenant.id")} AS is_suspended
+        FROM iridium_tenant
+        """;
+
+    public Task<TenantDescription?> FindAsync(string tenant) =>
+        database.FindAsync($"{Select} WHERE name = {tenant} AND NOT is_provisional", Read);
+
+    /// <summary>Also reads the deployments that are not active, in the same statement.</summary>
+    public async Task<(TenantDescription?, Dictionary<string, DeploymentState>)> FindWithStatesAsync(string tenant)
+    {
+        SqlText query = $"""
+            SELECT t.*, z.deployment, {DeploymentStates.OfPause} AS deployment_state
+            FROM ({Select} WHERE name = {tenant} LIMIT 1) t
+            LEFT JOIN iridium_pause z ON z.tenant = {IdOf(tenant)} AND z.scope = 'deployment'
+            """;
+        IReadOnlyList<(TenantDescription Tenant, string? Name, DeploymentState State)> rows = await database
+            .QueryAsync(query, row => (Read(row), row.TextOrNull("deployment"), DeploymentStates.Read(row)))
+            .ConfigureAwait(false);
+        var states = rows.Where(row => row.Name is not null).ToDictionary(row => row.Name!, row => row.State);
+        return (rows is [var first, ..] ? first.Tenant : null, states);
+    }
+
+    public Task<IReadOnlyList<TenantDescription>> ListAsync(string? after, int limit) =>
+        database.QueryAsync(
+            $"""
+            {Select} WHERE name > {after ?? ""} AND deleted_by IS NULL AND NOT is_provisional
+            ORDER BY name LIMIT {limit}
+            """,
+            Read
+        );
+
+    public IAsyncEnumerable<TenantDescription> ReadAllAsync(int pageSize, CancellationToken cancellationToken) =>
+        Paging.ReadAllAsync<TenantDescription>(pageSize, last => ListAsync(last?.Name, pageSize), cancellationToken);
+
+    public static async ValueTask<TenantUsage> ReadUsageAsync(SqlTransaction transaction, long tenant) =>
+        (await ReadAsync(transaction, tenant)).Usage;
+
+    public static async ValueTask<TenantDescription> ReadAsync(SqlTransaction transaction, long tenant) =>
+        (await transaction.QueryAsync($"{Select} WHERE id = {tenant}", Read))[0];
+
+    /// <summary>
+    /// Locks a tenant's row, which serializes the changes to its limits and deployments. Commits do not take the lock.
+    /// </summary>
+    /// <returns>The tenant's id; null if there is no such tenant, or if it is being imported.</returns>
+    public static ValueTask<long?> LockAsync(SqlTransaction transaction, string tenant) =>
+        transaction.FindAsync<long?>(
+            $"SELECT id FROM iridium_tenant WHERE name = {tenant} AND NOT is_importing {Db.Lock}"
+        );
+
+    /// <summary>Like <see cref="LockAsync"/>, but also during an import.</summary>
+    public static ValueTask<long?> LockRowAsync(SqlTransaction transaction, string tenant) =>
+        transaction.FindAsync<long?>($"SELECT id FROM iridium_tenant WHERE name = {tenant} {Db.Lock}");
+
+    /// <summary>Like <see cref="LockAsync"/>, without a round trip.</summary>
+    public static void Lock(SqlTransaction transaction, long tenant) =>
+        transaction.Add<long>($"SELECT id FROM iridium_tenant WHERE id = {tenant} {Db.Lock}");
+
+    /// <summary>Waits for the tenant's creations in flight, and keeps out later ones.</summary>
+    public static void ExcludeCreations(SqlTransaction transaction, long tenant) =>
+        transaction.Add<long>($"SELECT id FROM iridium_tenant WHERE id = {tenant} {Db.Exclusive}");
+
+    /// <summary>Adds a tenant if it does not exist. It takes no lock on one that does.</summary>
+    public static void Create(SqlTransaction transaction, string tenant) =>
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_tenant (name) SELECT {tenant} WHERE NOT EXISTS (SELECT 1 FROM iridium_tenant
+                WHERE name = {tenant})
+            ON CONFLICT DO NOTHING
+            """
+        );
+
+    /// <returns>The tenant's id.</returns>
+    public static ValueTask<long> CreateAndLockAsync(SqlTransaction transaction, string tenant) =>
+        transaction.FindAsync<long>(
+            $"""
+            INSERT INTO iridium_tenant (name) VALUES ({tenant})
+            ON CONFLICT (name) DO UPDATE SET is_provisional = FALSE RETURNING id
+            """
+        );
+
+    /// <summary>Keeps other transactions from creating programs of a tenant that has a limit of programs.</summary>
+    /// <returns>The number of its programs that count toward the limit.</returns>
+    public static ValueTask<long> LockQuotaAsync(SqlTransaction transaction, string tenant, long maxPrograms)
+    {
+        transaction.Lock(AdvisoryLock.Quota, tenant);
+        return transaction.FindAsync<long>($"SELECT {Limited(maxPrograms)} FROM iridium_tenant WHERE name = {tenant}");
+    }
+
+    /// <summary>
+    /// Makes the transaction fail if the tenant would have more programs than this. It takes the same lock as
+    /// <see cref="LockQuotaAsync"/>, so it should directly precede the commit.
+    /// </summary>
+    /// <param name="spare">The room that must remain.</param>
+    public static void RequireAtMost(SqlTransaction transaction, string tenant, long maxPrograms, int spare)
+    {
+        transaction.Lock(AdvisoryLock.Quota, tenant);
+        transaction.Require(
+            transaction.Add<long>(
+                $"""
+                SELECT id FROM iridium_tenant WHERE name = {tenant} AND {maxPrograms - spare} >=
+                    CASE WHEN {Programs} <= {maxPrograms - spare} THEN 0 ELSE {Limited(maxPrograms)} END
+                """
+            )
+        );
+    }
+
+    /// <summary>Adds to a tenant's usage, without waiting for any other transaction.</summary>
+    /// <remarks>It takes a row that no other transaction holds, or else a new slot.</remarks>
+    /// <param name="tenant">A condition on the tenant's row.</param>
+    public static void AddUsage(SqlTransaction transaction, SqlText tenant, TenantUsage usage) =>
+        transaction.AddIndependent(
+            $"""
+            INSERT INTO iridium_usage (tenant, slot, programs, calls, fuel)
+            SELECT id, COALESCE((SELECT u.slot {OfTenant} LIMIT 1 {Db.SkipLocked}), {Random.Shared.NextInt64()}),
+                {usage.Programs}, {usage.Calls}, {usage.Fuel}
+            FROM iridium_tenant WHERE {tenant}
+            ON CONFLICT (tenant, slot) DO UPDATE SET programs = iridium_usage.programs + excluded.programs,
+                calls = iridium_usage.calls + excluded.calls, fuel = iridium_usage.fuel + excluded.fuel
+            """
+        );
+
+    /// <summary>Adds the usage of an unnamed script.</summary>
+    public Task AddUsageAsync(string tenant, long calls, long fuel) => database.WriteAsync("usage", transaction =>
+        {
+            Create(transaction, tenant);
+            AddUsage(transaction, $"name = {tenant}", new TenantUsage { Calls = calls, Fuel = fuel });
+            return ValueTask.FromResult(true);
+        });
+
+    /// <summary>Creates the tenant if necessary, and changes its settings.</summary>
+    public Task UpdateAsync(string tenant, TenantChange change) => database.WriteAsync("tenant", async transaction =>
+        {
+            if (change.IsSuspended == false)
+                PauseTable.Unpark(transaction, IdOf(tenant), deployment: null);
+            long id = await CreateAndLockAsync(transaction, tenant);
+            if (change.IsSuspended is { } value)
+                new PauseTable(database).SetSuspended(transaction, id, value);
+            // A counter would repeat its values after a restore, and spare the links that were made with them.
+            if (change.LinksRevokedAt?.ToUnixTimeMilliseconds() is { } now)
+                transaction.Add(
+                    $"""
+                    UPDATE iridium_tenant
+                    SET link_epoch = CASE WHEN link_epoch < {now} THEN {now} ELSE link_epoch + 1 END WHERE id = {id}
+                    """
+                );
+            if (change.Grants is { } grants)
+                transaction.Add($"UPDATE iridium_tenant SET grants = {grants.ToStored()} WHERE id = {id}");
+            if (change.Isolation is { Kind: IsolationKind.Shared })
+                await SecretTable.RequireNoneAsync(transaction, id);
+            if (change.SetsIsolation)
+                transaction.Add(
+                    $"UPDATE iridium_tenant SET isolation = {change.Isolation?.ToString()} WHERE id = {id}"
+                );
+            if (change.Limits is { } limits)
+                SetLimits(transaction, id, limits);
+            return Revisions.Advance(transaction, tenant);
+        });
+
+    public static void SetLimits(SqlTransaction transaction, long id, TenantLimits limits) =>
+        transaction.Add(
+            $"""
+            UPDATE iridium_tenant SET max_programs = {limits.MaxPrograms},
+                max_stored_bytes = {limits.MaxStoredBytes},
+                max_program_memory_bytes = {(long?)limits.MaxProgramMemoryBytes},
+                max_history_bytes = {limits.MaxHistoryBytes},
+                max_memory_bytes = {limits.MaxMemoryBytes}, max_fuel_per_call = {limits.MaxFuelPerCall},
+                max_fuel_per_second = {limits.MaxFuelPerSecond},
+                max_calls_per_second = {(long?)limits.MaxCallsPerSecond},
+                max_concurrent_host_calls = {(long?)limits.MaxConcurrentHostCalls},
+                max_concurrent_jobs = {(long?)limits.MaxConcurrentJobs}
+            WHERE id = {id}
+            """
+        );
+
+    private static TenantDescription Read(SqlRow row) =>
+        new()
+        {
+            Name = row.Text("name"),
+            Limits = new TenantLimits
+            {
+                MaxPrograms = row.LongOrNull("max_programs"),
+                MaxStoredBytes = row.LongOrNull("max_stored_bytes"),
+                MaxHistoryBytes = row.LongOrNull("max_history_bytes"),
+                MaxProgramMemoryBytes = (int?)row.LongOrNull("max_program_memory_bytes"),
+                MaxMemoryBytes = row.LongOrNull("max_memory_bytes"),
+                MaxFuelPerCall = row.LongOrNull("max_fuel_per_call"),
+                MaxFuelPerSecond = row.LongOrNull("max_fuel_per_second"),
+                MaxCallsPerSecond = (int?)row.LongOrNull("max_calls_per_second"),
+                MaxConcurrentHostCalls = (int?)row.LongOrNull("max_concurrent_host_calls"),
+                MaxConcurrentJobs = (int?)row.LongOrNull("max_concurrent_jobs"),
+            },
+            Usage = new TenantUsage
+            {
+                Programs = row.Long("programs"),
+                Calls = row.Long("calls"),
+                Fuel = row.Long("fuel"),
+                StoredBytes = row.Long("stored_bytes"),
+                HistoryBytes = row.Long("history_bytes"),
+            },
+            IsSuspended = row.Bool("is_suspended"),
+            LinkEpoch = row.Long("link_epoch"),
+            Grants = Grants.FromStored(row.Text("grants")),
+            Isolation = row.TextOrNull("isolation") is { } isolation ? TenantIsolation.Parse(isolation) : null,
+        };
+}

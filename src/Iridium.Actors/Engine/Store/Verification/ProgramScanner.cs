@@ -1,0 +1,216 @@
+using System.Runtime.CompilerServices;
+using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Events;
+using Iridium.Actors.Features.PendingCalls;
+
+namespace Iridium.Actors.Engine.Store;
+
+/// <summary>All rows of a program as one transaction saw them. None has been verified.</summary>
+/// <param name="ProvenSequence">A sequence number that the catalog proves to have been written.</param>
+internal sealed record ProgramRows(ProgramRecord Program, long ProvenSequence, long OutputEnd)
+{
+    public List<PackedEntry> Entries { get; } = [];
+
+    public List<PackedEntry> Snapshots { get; } = [];
+
+    public List<OutputRow> Output { get; } = [];
+
+    /// <summary>
+    /// Null if they are too many for one transaction. Use <see cref="ProgramScanner.ReadResultsAsync"/>.
+    /// </summary>
+    public List<ResultRow>? Results { get; set; }
+
+    /// <summary>The watches that will call it.</summary>
+    public List<(Notice Watch, bool IsDue)> Watches { get; } = [];
+
+    /// <summary>Its host calls that run at most once, and have started.</summary>
+    public List<HostCallRow> StartedHostCalls { get; } = [];
+
+    /// <summary>Whether it waits for a pending call.</summary>
+    public bool HasPendingCalls { get; set; }
+}
+
+/// <summary>
+/// Reads whole programs while they run, for an export or a verification. Each program is read consistently, and small
+/// ones share a transaction.
+/// </summary>
+internal sealed class ProgramScanner(SqlDatabase database)
+{
+    /// <summary>An expression over a row of <c>iridium_program</c>: the actual size of its data.</summary>
+    private static readonly SqlText ActualBytes = SqlText.Join(
+        " + ",
+        StoreTable
+            .All.Where(table => table.IsPartOfProgram)
+            .Select(
+                SqlText (table) =>
+                    $"""
+                        (SELECT CAST(COALESCE(SUM({StoreTable.Expand(table.Size)}), 0) AS BIGINT)
+                            FROM {SqlText.Raw(table.Name)} r WHERE {Owned.ByOuter})
+                        """
+            )
+    );
+
+    /// <summary>Bounds the memory of programs that are read together. A larger program is read alone.</summary>
+    private const long MaxBatchBytes = 2 << 20;
+
+    /// <summary>Bounds the sizes that are read to decide how many results fit into the next batch.</summary>
+    private const int ResultPage = 2000;
+
+    /// <summary>Reads those of one tenant's programs that still exist, in the order given.</summary>
+    public async IAsyncEnumerable<ProgramRows> ReadAsync(
+        long[] instances,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        IReadOnlyList<(long Instance, long Bytes)> found = await database
+            .QueryAsync(
+                $"SELECT instance, {ActualBytes} AS bytes FROM iridium_program WHERE instance IN {instances}",
+                row => (row.Long("instance"), row.Long("bytes"))
+            )
+            .ConfigureAwait(false);
+        Dictionary<long, long> sizes = found.ToDictionary();
+        for (int start = 0; start < instances.Length; )
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            int count = CountFitting(instances.Skip(start).Select(instance => sizes.GetValueOrDefault(instance)));
+            long[] batch = instances[start..(start + count)];
+            bool readsResults = sizes.GetValueOrDefault(batch[0]) <= MaxBatchBytes;
+            Dictionary<long, ProgramRows> programs = await database
+                .ReadAsync(transaction => ReadBatchAsync(transaction, batch, readsResults))
+                .ConfigureAwait(false);
+            foreach (long instance in batch.Where(programs.ContainsKey))
+                yield return programs[instance];
+            start += count;
+        }
+    }
+
+    /// <summary>Reads a program's results in the order of their keys, except those of entries after its rows.</summary>
+    public async IAsyncEnumerable<ResultRow> ReadResultsAsync(
+        ProgramRows rows,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        if (rows.Results is { } all)
+        {
+            foreach (ResultRow result in all)
+                yield return result;
+            yield break;
+        }
+        long sequence = Math.Max(rows.ProvenSequence, rows.Entries.LastOrDefault()?.SequenceNr ?? 0);
+        byte[] after = [];
+        while (true)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            List<(long Sequence, ResultRow Result)> page = await database
+                .ReadAsync(transaction => ReadResultPageAsync(transaction, rows.Program.Instance, after))
+                .ConfigureAwait(false);
+            if (page.Count == 0)
+                yield break;
+            foreach ((_, ResultRow result) in page.Where(one => one.Sequence <= sequence))
+                yield return result;
+            after = page[^1].Result.Key;
+        }
+    }
+
+    /// <summary>Returns how many of the first items fit in a batch, which is at least one.</summary>
+    private static int CountFitting(IEnumerable<long> sizes)
+    {
+        int count = 0;
+        long total = 0;
+        foreach (long size in sizes)
+        {
+            total += size;
+            if (count > 0 && total > MaxBatchBytes)
+                break;
+            count++;
+        }
+        return count;
+    }
+
+    private static async ValueTask<List<(long, ResultRow)>> ReadResultPageAsync(
+        SqlTransaction transaction,
+        long instance,
+        byte[] after
+    )
+    {
+        SqlText following = $"FROM iridium_call WHERE {Owned.By(instance)} AND key > {after} ORDER BY key";
+        List<long> sizes = await transaction.QueryAsync<long>($"SELECT length(data) {following} LIMIT {ResultPage}");
+        return await transaction.QueryAsync(
+            $"SELECT sequence, {ResultRow.Columns} {following} LIMIT {CountFitting(sizes)}",
+            row => (row.Long("sequence"), ResultRow.Read(row))
+        );
+    }
+
+    private static async ValueTask<Dictionary<long, ProgramRows>> ReadBatchAsync(
+        SqlTransaction transaction,
+        long[] instances,
+        bool readsResults
+    )
+    {
+        var programs = (await ReadCatalogAsync(transaction, instances)).ToDictionary(rows => rows.Program.Instance);
+        long[] found = [.. programs.Keys];
+        if (found.Length == 0)
+            return programs;
+        SqlText areOwned = $"tenant = {Owned.TenantOf(found[0])} AND instance IN {found}";
+        SqlText notices = $"""
+            FROM iridium_program p CROSS JOIN iridium_inbox n {Db.Index("iridium_inbox_target")}
+            WHERE p.instance IN {found} AND n.tenant = p.tenant AND n.target = p.name AND n.kind <> 'health'
+            """;
+        SqlText ordered = $"WHERE {areOwned} ORDER BY instance";
+        Collect($"{HistoryTables.SelectEntries} {ordered}, sequence", (rows, row) =>
+            rows.Entries.Add(HistoryTables.Read(row))
+        );
+        Collect($"{HistoryTables.SelectSnapshots} {ordered}, sequence", (rows, row) =>
+            rows.Snapshots.Add(HistoryTables.Read(row) with { PinnedAfter = row.LongOrNull("pinned_after") })
+        );
+        Collect($"SELECT instance, {OutputRow.Columns} FROM iridium_output {ordered}, end_offset", (rows, row) =>
+            rows.Output.Add(row.As<OutputRow>())
+        );
+        Collect(
+            $"""
+            SELECT p.instance, {Notices.Columns}, n.state <> 'waiting' AS is_due {notices}
+                AND n.kind IN ('watch', 'result')
+            """,
+            (rows, row) => rows.Watches.Add((Notices.Read(row, rows.Program.Id.Tenant), row.Bool("is_due")))
+        );
+        SqlText pending = $"FROM iridium_pending WHERE {areOwned}";
+        Collect($"SELECT instance, number, id {pending} AND kind = 'start'", (rows, row) =>
+            rows.StartedHostCalls.Add(new HostCallRow(rows.Program.Instance, row.Long("number"), row.Text("id")))
+        );
+        SqlText limited = $"SELECT p.instance {notices} AND n.kind = 'permit'";
+        Collect($"SELECT instance {pending} AND is_settled = FALSE UNION {limited}", (rows, _) =>
+            rows.HasPendingCalls = true
+        );
+        if (readsResults)
+        {
+            foreach (ProgramRows rows in programs.Values)
+                rows.Results = [];
+            Collect($"SELECT instance, {ResultRow.Columns} FROM iridium_call {ordered}, key", (rows, row) =>
+                rows.Results!.Add(ResultRow.Read(row))
+            );
+        }
+        return programs;
+
+        void Collect(SqlText sql, Action<ProgramRows, SqlRow> add) => transaction.Add(sql, row =>
+            {
+                add(programs[row.Long("instance")], row);
+                return true;
+            });
+    }
+
+    private static ValueTask<List<ProgramRows>> ReadCatalogAsync(SqlTransaction transaction, long[] instances) =>
+        transaction.QueryAsync(
+            $"""
+            SELECT t.name AS tenant, {CatalogTable.Columns}, {HistoryTables.Proven} AS proven_sequence,
+                {OutputTable.End} AS output_end
+            FROM iridium_program p
+            JOIN iridium_origin o ON o.id = p.origin JOIN iridium_tenant t ON t.id = p.tenant
+            WHERE p.instance IN {instances} AND o.deleted_by IS NULL
+            """,
+            row => new ProgramRows(
+                CatalogTable.Read(row, row.Text("tenant")),
+                row.Long("proven_sequence"),
+                row.Long("output_end")
+            )
+        );
+}

@@ -1,0 +1,177 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
+using Iridium.Actors.Engine.Diagnostics;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Features.Pauses;
+
+namespace Iridium.Actors.Engine.Tenants;
+
+/// <summary>The tenants that this node has met, kept current with the store. It is thread-safe.</summary>
+internal sealed class TenantRegistry(
+    ActorSystem system,
+    StoreSession session,
+    IridiumOptions options,
+    NodeEnvironment environment
+)
+{
+    /// <summary>How old a tenant may be if it has a limit on stored bytes.</summary>
+    private const int MaxAgeMilliseconds = 1000;
+
+    /// <summary>
+    /// Callers can name tenants that do not exist. Such a tenant is dropped after this many newer names.
+    /// </summary>
+    private const int MaxRecentNames = 5000;
+
+    /// <summary>
+    /// How long the confirmation of a pause waits for running host functions. Without that, the request of one that has
+    /// only just started would arrive after the pause has returned.
+    /// </summary>
+    private static readonly TimeSpan HostCallGrace = TimeSpan.FromMilliseconds(500);
+
+    private readonly ConcurrentDictionary<string, Tenant> _tenants = [];
+    private readonly ConcurrentQueue<Tenant> _recent = [];
+    private readonly ConcurrentDictionary<Task, PauseGate> _hostCalls = [];
+    private readonly SemaphoreSlim _applying = new(1);
+
+    /// <summary>Published on the event stream when a tenant's settings or suspension have changed.</summary>
+    public sealed record Changed(Tenant Tenant);
+
+    /// <summary>Returns a tenant as it is known, without reading the store.</summary>
+    public Tenant this[string name] => _tenants.TryGetValue(name, out Tenant? known) ? known : Add(name);
+
+    /// <summary>
+    /// Returns a tenant with its current limits. While the store is unavailable, the last known ones apply.
+    /// </summary>
+    public async ValueTask<Tenant> GetAsync(string name)
+    {
+        Tenant tenant = this[name];
+        if (!IsStale(tenant))
+            return tenant;
+        if (tenant.Revision is null)
+            await ReloadAsync(tenant, onlyIfStale: true).ConfigureAwait(false);
+        else
+            Refresh(tenant);
+        return tenant;
+    }
+
+    /// <summary>Returns a tenant if <see cref="GetAsync"/> has nothing to read.</summary>
+    public Tenant? FindCurrent(string name) => this[name] is var tenant && !IsStale(tenant) ? tenant : null;
+
+    /// <summary>Reads a tenant again in the background, if it is stale.</summary>
+    public void Refresh(Tenant tenant)
+    {
+        if (IsStale(tenant) && tenant.Loading.CurrentCount > 0)
+            _ = ReloadAsync(tenant, onlyIfStale: true);
+    }
+
+    /// <returns>False if the store is unavailable.</returns>
+    public async Task<bool> ReloadAsync(Tenant tenant, bool onlyIfStale = false)
+    {
+        RequestMeter.Exempt();
+        using var permit = await SemaphorePermit.TakeAsync(tenant.Loading, default).ConfigureAwait(false);
+        try
+        {
+            if (session.ReachableStore is not { } reachable)
+                return false;
+            if (onlyIfStale && !HasChanged(tenant) && !IsStale(tenant))
+                return true;
+            long revision = session.Revisions.Of(tenant.Name);
+            (TenantDescription? found, var states) = await session
+                .ReadAsync(store => store.Tenants.FindWithStatesAsync(tenant.Name), CancellationToken.None)
+                .ConfigureAwait(false);
+            bool hasChanged = tenant.Update(found);
+            hasChanged |= tenant.UpdateStates(states);
+            if (found is not null)
+            {
+                long? defaultLimit = Tenant.EffectiveLimitsOf(tenant.Name, new TenantLimits(), options).MaxStoredBytes;
+                tenant.Storage = reachable.Database.Storage[tenant.Name];
+                tenant.Storage.Observe(found.Usage, tenant.Limits, defaultLimit);
+            }
+            tenant.Revision = revision;
+            tenant.LoadedAt = environment.Milliseconds;
+            if (hasChanged)
+                system.EventStream.Publish(new Changed(tenant));
+            return true;
+        }
+        catch (StoreUnavailableException)
+        {
+            // The tenant stays stale, and is read again at its next use or with the next revisions.
+            return false;
+        }
+    }
+
+    /// <summary>Reads a tenant if it has changed, and returns whether no pause can be missing from it.</summary>
+    public async ValueTask<bool> CatchUpAsync(Tenant tenant)
+    {
+        if (HasChanged(tenant))
+            await ReloadAsync(tenant, onlyIfStale: true).ConfigureAwait(false);
+        return !HasChanged(tenant);
+    }
+
+    /// <summary>Applies new revisions in the background, in case this node has missed an announcement.</summary>
+    public void RefreshChanged()
+    {
+        if (_applying.CurrentCount > 0 && session.ReachableStore?.Leases.AppliedRevision != session.Revisions.Latest)
+            _ = ApplyRevisionsAsync();
+    }
+
+    /// <summary>Reloads the tenants that have changed, and then has the next renewal confirm their pauses.</summary>
+    /// <remarks>A tenant that it has never read is no exception, because a placement catches up first.</remarks>
+    public async Task ApplyRevisionsAsync()
+    {
+        using var permit = await SemaphorePermit.TakeAsync(_applying, default).ConfigureAwait(false);
+        long latest = session.Revisions.Latest;
+        if (session.ReachableStore is not { } store || store.Leases.AppliedRevision == latest)
+            return;
+        foreach (Tenant tenant in _tenants.Values.Where(one => (one.IsStored || one.HasHosted) && HasChanged(one)))
+        {
+            if (!await ReloadAsync(tenant, onlyIfStale: true).ConfigureAwait(false))
+                return;
+        }
+        IEnumerable<Task> paused = from call in _hostCalls where call.Value.IsClosed select call.Key;
+        await Task.WhenAll(paused)
+            .WaitAsync(HostCallGrace, environment.Time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        store.Leases.AppliedRevision = latest;
+    }
+
+    /// <summary>Runs a host function that has passed its gate. A pause gives it a moment to have its effect.</summary>
+    public async Task<T> TrackAsync<T>(PauseGate gate, Func<Task<T>> call)
+    {
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _hostCalls[ended.Task] = gate;
+        try
+        {
+            return await call().ConfigureAwait(false);
+        }
+        finally
+        {
+            _hostCalls.TryRemove(ended.Task, out _);
+            ended.SetResult();
+        }
+    }
+
+    private bool HasChanged(Tenant tenant) => tenant.Revision != session.Revisions.Of(tenant.Name);
+
+    private Tenant Add(string name)
+    {
+        Tenant tenant = _tenants.GetOrAdd(name, key => new Tenant(key, options, environment));
+        _recent.Enqueue(tenant);
+        if (_recent.Count <= MaxRecentNames)
+            return tenant;
+        _recent.TryDequeue(out Tenant? oldest);
+        if (oldest is { IsStored: false, HasHosted: false })
+            _tenants.TryRemove(KeyValuePair.Create(oldest.Name, oldest));
+        return tenant;
+    }
+
+    private bool IsStale(Tenant tenant)
+    {
+        if (session.ReachableStore is null)
+            return false;
+        bool needsUsage = tenant.Limits.MaxStoredBytes is not null && IsOld(tenant);
+        return HasChanged(tenant) || needsUsage;
+    }
+
+    private bool IsOld(Tenant tenant) => environment.Milliseconds - tenant.LoadedAt > MaxAgeMilliseconds;
+}

@@ -1,0 +1,281 @@
+using Google.Protobuf;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Features.Deployments;
+using Iridium.Palladium.Code;
+
+namespace Iridium.Actors.Features.Archives;
+
+/// <summary>
+/// Decides whether the records of an archive are consistent, one at a time. Everything that a record refers to must
+/// precede it in the same archive, so an archive cannot reach what a store already holds.
+/// </summary>
+internal sealed class ArchiveRules
+{
+    /// <summary>Images and templates are the only records that are remembered, so this bounds the memory.</summary>
+    private const int MaxCodeRecords = 500_000;
+
+    private static readonly MessageParser<Template> TemplateParser = Template.Parser.WithDiscardUnknownFields(true);
+
+    private readonly HashSet<string> _images = [];
+    private readonly Dictionary<string, ProgramOrigin> _templates = [];
+
+    /// <summary>For each template, the hash of everything in it but its image.</summary>
+    private readonly Dictionary<string, BlobHash> _settings = [];
+
+    private readonly Dictionary<(string Deployment, int Version), string> _versions = [];
+    private readonly Dictionary<string, string> _handlers = [];
+    private readonly Dictionary<string, int> _recipeVersions = [];
+    private readonly HashSet<string> _startedModules = [];
+    private readonly HashSet<string> _deployments = [];
+    private ArchiveHeader? _header;
+    private ProgramRules? _program;
+    private bool _hasDeletions;
+    private long _records;
+
+    public long Programs { get; private set; }
+
+    /// <summary>The identity in the latest record, if that is a snapshot or a first entry; otherwise null.</summary>
+    public Identity? Identity { get; private set; }
+
+    /// <summary>Describes the archive as far as it has been checked.</summary>
+    public ArchiveSummary Summary =>
+        new()
+        {
+            Tenant = _header!.Tenant,
+            ExportedAt = ArchiveFormat.ToTime(_header.ExportedAt),
+            Program = _header.Program.Length > 0 ? _header.Program : null,
+            IsMove = _header.IsMove,
+            Deployments = _deployments.Count,
+            Programs = Programs,
+        };
+
+    public static void Require(bool condition, string problem)
+    {
+        if (!condition)
+            throw new InvalidDataException(problem);
+    }
+
+    public static void RequireTime(long time) =>
+        Require(time >= 0 && time <= ArchiveFormat.MaxTime, "a time is out of range");
+
+    /// <param name="validate">One of the methods of <see cref="Names"/>.</param>
+    public static void RequireName(string what, Action validate)
+    {
+        try
+        {
+            validate();
+        }
+        catch (ArgumentException invalid)
+        {
+            throw new InvalidDataException(
+                $"{what} is invalid. {invalid.Message.Split(" (Parameter '")[0].TrimEnd('.')}"
+            );
+        }
+    }
+
+    /// <summary>Returns the hash of a version's template, or null if the archive lacks that version.</summary>
+    public string? FindTemplate(string deployment, int version) => _versions.GetValueOrDefault((deployment, version));
+
+    /// <summary>Returns what the programs of a template in the archive are made from.</summary>
+    public ProgramOrigin OriginOf(string template) =>
+        _templates.GetValueOrDefault(template) ?? throw new InvalidDataException("a template is missing");
+
+    /// <exception cref="InvalidDataException">The record breaks a rule. The message is a clause.</exception>
+    public void Check(ArchiveRecord record)
+    {
+        bool isHeader = record.KindCase == ArchiveRecord.KindOneofCase.Header;
+        Require(isHeader ? _header is null : _header is not null, "it must have one header, at its start");
+        Identity = null;
+        _records++;
+        switch (record.KindCase)
+        {
+            case ArchiveRecord.KindOneofCase.Header:
+                CheckHeader(record.Header);
+                break;
+            case ArchiveRecord.KindOneofCase.Image:
+                Require(_images.Add(BlobHash.Of(record.Image.Span).Hex), "an image is repeated");
+                break;
+            case ArchiveRecord.KindOneofCase.Template:
+                CheckTemplate(record.Template);
+                break;
+            case ArchiveRecord.KindOneofCase.Version:
+                CheckVersion(record.Version);
+                break;
+            case ArchiveRecord.KindOneofCase.Program:
+                CheckProgram(record.Program);
+                break;
+            case ArchiveRecord.KindOneofCase.Deletions:
+                Require(
+                    !_hasDeletions && record.Deletions.Items.Count <= DeletionLog.MaxExported,
+                    "it has too many deletions"
+                );
+                Require(record.Deletions.Items.All(one => one.Number > 0), "a deletion has no number");
+                _hasDeletions = true;
+                break;
+            case ArchiveRecord.KindOneofCase.Delivery:
+                CheckDelivery(record.Delivery);
+                break;
+            case ArchiveRecord.KindOneofCase.EventId:
+                RequireTime(record.EventId.PublishedAt);
+                Require(IsSource(record.EventId.Webhook), "an event is invalid");
+                break;
+            case ArchiveRecord.KindOneofCase.LoggedEvent:
+                CheckEvent(record.LoggedEvent.Event, record.LoggedEvent.PublishedAt);
+                break;
+            case ArchiveRecord.KindOneofCase.Run:
+                record.Run.Check();
+                break;
+            case ArchiveRecord.KindOneofCase.Settings:
+                Require(_header!.IsMove && _records == 2, "settings must follow the header of a move");
+                record.Settings.Check();
+                break;
+            case ArchiveRecord.KindOneofCase.End:
+                _program?.CheckEnd();
+                Require(record.End.Programs == Programs, "its number of programs is wrong");
+                break;
+            case ArchiveRecord.KindOneofCase.None:
+                throw new InvalidDataException("a record is of an unknown kind");
+            default:
+                Require(_program is not null, "a record belongs to no program");
+                Identity = _program!.Check(record);
+                break;
+        }
+        Require(_images.Count + _templates.Count <= MaxCodeRecords, "it has too many versions for one archive");
+    }
+
+    /// <summary>Returns the <see cref="Template.StoredHandlers"/> of a template in the archive.</summary>
+    public string? HandlersOf(string template) => _handlers.GetValueOrDefault(template);
+
+    /// <summary>Returns the <see cref="Template.RecipeVersion"/> of a template in the archive.</summary>
+    public int RecipeVersionOf(string template) => _recipeVersions.GetValueOrDefault(template);
+
+    private static bool IsKey(string key) => key.Length == 32 && key.All(char.IsAsciiHexDigitLower);
+
+    private static bool IsSource(string source) => source.Length <= 4 * Names.MaxBytes && !source.Contains('\0');
+
+    private static void CheckEvent(ByteString whole, long publishedAt)
+    {
+        StoredEvent stored = StoredEvent.Parser.ParseFrom(whole);
+        RequireTime(publishedAt);
+        RequireName("an event", () =>
+        {
+            Names.ValidateNonEmpty(stored.Id, "", "id");
+            Names.ValidateKey(stored.Subject, "", "subject");
+        });
+        bool isValid = EventNames.IsType(stored.Type) && IsSource(stored.Source);
+        Require(isValid && stored.Time is >= StoredEvent.MinTime and <= StoredEvent.MaxTime, "an event is invalid");
+    }
+
+    private void CheckDelivery(ArchivedDelivery delivery)
+    {
+        CheckEvent(delivery.Event, delivery.PublishedAt);
+        ProgramId target = null!;
+        RequireName("an event", () =>
+        {
+            target = ProgramId.Parse(_header!.Tenant, delivery.Target);
+            Names.ValidateNonEmpty(delivery.Function, "", "function's name");
+        });
+        Require(IsKey(delivery.Key), "an event is invalid");
+        bool hasDeployment = target.Name == delivery.Target && _deployments.Contains(target.Deployment);
+        Require(hasDeployment, $"an event for '{target}' has no deployment");
+    }
+
+    private void CheckHeader(ArchiveHeader header)
+    {
+        if (header.Format is 1 or 2)
+            throw new InvalidArchiveException(
+                "The archive was exported by a pre-release version of Iridium (1.0.0-rc.3 or earlier), which alone can "
+                    + "read it. Nothing was changed. Deploy its sources again instead."
+            );
+        if (header.Format != ArchiveFormat.Version)
+            throw new InvalidArchiveException(
+                $"The archive has format {header.Format}, and this release of Iridium reads format "
+                    + $"{ArchiveFormat.Version}. Use the release that exported it, or a later one."
+            );
+        RequireName("the tenant's name", () => Names.ValidateTenant(header.Tenant, ""));
+        if (header.Program.Length > 0)
+            RequireName("the program's name", () => ProgramId.Parse(header.Tenant, header.Program));
+        RequireTime(header.ExportedAt);
+        Require(header.LinkEpoch is >= 0 and < 1L << 60, "its latest revocation of links is out of range");
+        _header = header;
+    }
+
+    private void CheckTemplate(ByteString bytes)
+    {
+        Require(bytes.Length <= TemplateRules.MaxBytes, "a template is too large");
+        Template template = TemplateParser.ParseFrom(bytes);
+        if (TemplateRules.FindViolation(template) is { } violation)
+            throw new InvalidDataException(violation);
+        Require(_images.Contains(template.Image), "the image of a template is missing, or has another hash");
+        Require(Enum.IsDefined((ProgramKind)template.Kind), "a template is of an unknown kind");
+        bool hasDeployment = template.Deployment.Length > 0;
+        if (hasDeployment)
+            RequireName("a deployment's name", () => Names.ValidateDeployment(template.Deployment, ""));
+        Require(
+            hasDeployment ? template.Version is > 0 and < int.MaxValue / 2 : template.Version == 0,
+            "a version's number is out of range"
+        );
+        var hash = BlobHash.Of(bytes.Span);
+        var origin = new ProgramOrigin(
+            template.Deployment,
+            template.Version,
+            hash,
+            new BlobHash(template.Image),
+            (ProgramKind)template.Kind,
+            CreatedAt: default
+        );
+        Require(_templates.TryAdd(hash.Hex, origin), "a template is repeated");
+        var settings = new Template(template) { Image = "" };
+        settings.OldHostFunctions.Clear();
+        _settings[hash.Hex] = BlobHash.Of(settings.ToByteArray());
+        if (template.StoredHandlers is { } handlers)
+            _handlers[hash.Hex] = Handler.Format(Handler.Parse(handlers));
+        if (template.RecipeVersion > 0)
+            _recipeVersions[hash.Hex] = template.RecipeVersion;
+        if (template.Module.Length == 0)
+            return;
+        Require(origin.Kind == ProgramKind.Service, "a started module is not a service");
+        _startedModules.Add(hash.Hex);
+    }
+
+    private void CheckVersion(ArchivedVersion version)
+    {
+        ProgramOrigin origin = OriginOf(version.Template);
+        Require(origin.Deployment.Length > 0, "a version has no deployment");
+        Require(!_startedModules.Contains(version.Template), "a version is a started module");
+        RequireTime(version.DeployedAt);
+        Require(
+            _versions.TryAdd((origin.Deployment, origin.Version), version.Template),
+            $"version {origin.Version} of '{origin.Deployment}' is repeated"
+        );
+        _deployments.Add(origin.Deployment);
+    }
+
+    private void CheckProgram(ArchivedProgram program)
+    {
+        _program?.CheckEnd();
+        ProgramId id = null!;
+        RequireName("a program's name", () => id = ProgramId.Parse(_header!.Tenant, program.Name));
+        Require(id.Name == program.Name, "a program's name ends with a slash");
+        ProgramOrigin origin = OriginOf(program.Template);
+        Require(id.Key.Length == 0 || id.Deployment == origin.Deployment, $"'{id}' has the code of another deployment");
+        Require(
+            id.Key.Length == 0 || !_startedModules.Contains(program.Template),
+            $"'{id}' is an instance with the code of a started module"
+        );
+        // A program that a script has started outlives the script's deployment.
+        bool needsVersion = origin.Deployment.Length > 0 && !_startedModules.Contains(program.Template);
+        Require(!needsVersion || IsOfVersion(origin), $"the version of '{id}' is missing");
+        _program = new ProgramRules(program, origin, this);
+        _program.CheckStart();
+        Programs++;
+    }
+
+    /// <summary>
+    /// Returns whether a template is that of a version in the archive. Its image can differ, because a program that was
+    /// upgraded while a task waited has an image of its own, with that task's old code.
+    /// </summary>
+    private bool IsOfVersion(ProgramOrigin origin) =>
+        _versions.TryGetValue((origin.Deployment, origin.Version), out string? version)
+        && _settings[version] == _settings[origin.Template.Hex];
+}

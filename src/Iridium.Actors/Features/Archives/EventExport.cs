@@ -1,0 +1,118 @@
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Events;
+using Iridium.Actors.Features.Runs;
+using Iridium.Runtime.Runs;
+
+namespace Iridium.Actors.Features.Archives;
+
+/// <param name="HasData">False if only its id is kept.</param>
+/// <param name="Data">Null if it is too large for a page.</param>
+internal sealed record ExportedEvent(
+    long Number,
+    EventIdentity Identity,
+    string? Webhook,
+    DateTimeOffset PublishedAt,
+    bool HasData,
+    byte[]? Data
+);
+
+/// <summary>The run of an event, without the numbers that tie it to a store.</summary>
+/// <param name="HasInstance">Whether the end or the deletion of its program can still change it.</param>
+internal sealed record PortableRun(
+    EventIdentity Event,
+    ProgramId Program,
+    string Handler,
+    long Retry,
+    bool HasInstance,
+    ProgramRun Run
+)
+{
+    public PackedInstance? Packed { get; init; }
+
+    public long? PackedVersion { get; init; }
+}
+
+internal sealed record ExportedRun(long Number, PortableRun Run);
+
+/// <summary>Reads a tenant's log for an archive.</summary>
+/// <param name="program">The only program whose runs are read; null for all.</param>
+internal sealed class EventExport(SqlDatabase database, string tenant, string? program)
+{
+    /// <summary>With <see cref="InboxTable.MaxSmallBytes"/>, a page has about three megabytes at most.</summary>
+    public const int Page = 200;
+
+    private SqlText Owner => TenantTable.IdOf(tenant);
+
+    public Task<IReadOnlyList<ExportedEvent>> ListEventsAsync(ExportedEvent? after) =>
+        database.QueryAsync(
+            $"""
+            SELECT number, id_hash, source_hash, content_hash, webhook, published_at, data IS NOT NULL AS has_data,
+                CASE WHEN length(data) <= {InboxTable.MaxSmallBytes} THEN data END AS small
+            FROM iridium_event e WHERE tenant = {Owner} AND number > {after?.Number ?? 0}
+            ORDER BY number LIMIT {Page}
+            """,
+            row => new ExportedEvent(
+                row.Long("number"),
+                row.As<EventIdentity>(),
+                row.TextOrNull("webhook"),
+                row.Time("published_at"),
+                row.Bool("has_data"),
+                row.BytesOrNull("small")
+            )
+        );
+
+    /// <returns>Null if the event has been removed meanwhile.</returns>
+    public Task<byte[]?> FindDataAsync(long number) =>
+        database.FindAsync<byte[]>($"SELECT data FROM iridium_event WHERE tenant = {Owner} AND number = {number}");
+
+    /// <summary>Reads the runs of events, except the queued ones, for which the rows of the inbox stand.</summary>
+    public Task<IReadOnlyList<ExportedRun>> ListRunsAsync(ExportedRun? after) =>
+        database.QueryAsync(
+            $"""
+            SELECT r.*, e.id_hash, e.source_hash, e.content_hash FROM iridium_run r CROSS JOIN iridium_event e
+            WHERE r.tenant = {Owner} AND r.number > {after?.Number ?? 0} AND r.status <> 'queued'
+                AND e.tenant = r.tenant AND e.number = r.event
+                {SqlText.If(program is not null, $"AND r.program = {program}")}
+            ORDER BY r.number LIMIT {Page}
+            """,
+            row => new ExportedRun(
+                row.Long("number"),
+                new PortableRun(
+                    row.As<EventIdentity>(),
+                    new ProgramId(tenant, row.Text("program")),
+                    row.Text("handler"),
+                    row.Long("retry"),
+                    row.LongOrNull("instance") is not null,
+                    RunTable.Read(row)
+                )
+                {
+                    Packed = PackedInstance.FromStored(row.BytesOrNull("packed_instance")),
+                    PackedVersion = row.LongOrNull("packed_version"),
+                }
+            )
+        );
+
+    /// <summary>Reads the events of the inbox, those of each instance in their order.</summary>
+    public Task<IReadOnlyList<InboxRow>> ListWaitingAsync(InboxRow? after) =>
+        database.QueryAsync(
+            $"""
+            SELECT n.target, {InboxTable.Columns(InboxTable.MaxSmallBytes)}
+            FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
+            WHERE tenant = {Owner} AND kind = 'event'
+                AND (target, kind, position, number)
+                    > ({after?.Target.Name ?? ""}, 'event', {after?.Position ?? 0}, {after?.Number ?? 0})
+            ORDER BY target, kind, position, number LIMIT {Page}
+            """,
+            row => InboxTable.Read(row, new ProgramId(tenant, row.Text("target")))
+        );
+
+    /// <summary>Returns a value that changes whenever an event enters or leaves the inbox.</summary>
+    public Task<(long Rows, long? Latest)> SummarizeWaitingAsync() =>
+        database.FindAsync(
+            $"""
+            SELECT COUNT(*) AS total, MAX(number) AS latest FROM iridium_inbox WHERE tenant = {Owner} AND kind = 'event'
+            """,
+            row => (row.Long("total"), row.LongOrNull("latest"))
+        );
+}

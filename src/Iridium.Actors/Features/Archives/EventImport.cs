@@ -1,0 +1,84 @@
+using Google.Protobuf;
+using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Events;
+using Iridium.Runtime.Runs;
+
+namespace Iridium.Actors.Features.Archives;
+
+/// <summary>Writes the log of an archive, with its runs and waiting events. It needs the tenant's lock.</summary>
+internal sealed class EventImport(SqlDatabase database, long tenant)
+{
+    /// <summary>The id of a waiting event for which the archive's log has another event, or no data.</summary>
+    public string? Mismatch { get; private set; }
+
+    public void AddId(SqlTransaction transaction, EventIdentity identity, string? webhook, DateTimeOffset at) =>
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_event (tenant, id_hash, source_hash, content_hash, webhook, published_at, expires_at)
+            VALUES ({tenant}, {identity.IdHash}, {identity.SourceHash}, {identity.ContentHash}, {webhook}, {at},
+                {at + EventLog.IdRetention})
+            ON CONFLICT DO NOTHING
+            """
+        );
+
+    /// <summary>Queues an event that has been added, behind those that wait for the same instance.</summary>
+    public void AddDelivery(SqlTransaction transaction, RoutedEvent routed, EventRoute route, long routing)
+    {
+        var identity = EventIdentity.Of(routed.Header);
+        SqlText differs = $"(content_hash <> {identity.ContentHash} OR data IS NULL)";
+        transaction.Add($"SELECT 1 FROM iridium_event WHERE {Is(identity)} AND {differs}", _ =>
+            Mismatch = routed.Header.Id
+        );
+        EventRouter.Add(transaction, routed, route, routing);
+    }
+
+    /// <summary>Adds a run after its event and its program, unless it is queued or the log lacks its event.</summary>
+    public void AddRun(SqlTransaction transaction, PortableRun portable)
+    {
+        (EventIdentity identity, ProgramId program, string handler, long retry, bool hasInstance, ProgramRun run) =
+            portable;
+        SqlText ofProgram = $"FROM iridium_program p WHERE p.tenant = {tenant} AND p.name = {program.Name}";
+        SqlText hasProgram = $"EXISTS (SELECT 1 {ofProgram})";
+        if (portable.Packed is not null)
+            DropDelivery(transaction, program.Name, hasProgram);
+        // Caches know a history by its instance, so an archive must not choose that of another program.
+        portable.Packed?.Instance = database.Environment.NewAscendingId();
+        SqlText instance = $"(SELECT p.instance {ofProgram} AND {hasInstance})";
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_run (tenant, deployment, program, key, retry, status, instance, event, handler,
+                started_at, ended_at, output_start, output_end, cause, outcome, traceback,
+                packed_version, packed_instance)
+            SELECT tenant, {program.Deployment}, {program.Name}, {run.Key}, {retry}, {run.Status}, {instance}, number,
+                {handler}, {run.StartedAt}, {run.EndedAt}, {run.OutputStart}, {run.OutputEnd},
+                {run.Cause.ToByteArray()}, {run.Outcome:encoded}, {run.Traceback:encoded},
+                {portable.PackedVersion}, CASE WHEN NOT {hasProgram} THEN {portable.Packed?.ToStored()} END
+            FROM iridium_event WHERE {Is(identity)} AND content_hash = {identity.ContentHash} AND data IS NOT NULL
+            ON CONFLICT DO NOTHING
+            """
+        );
+        if (run.Status is not (RunStatus.Running or RunStatus.Waiting or RunStatus.Failed))
+            return;
+        // Without its program, nothing would ever finish the run, and release its event.
+        const string Reason = "Its instance was deleted.";
+        transaction.Add(
+            $"""
+            UPDATE iridium_run SET status = 'cancelled', ended_at = started_at, outcome = {Reason:encoded}
+            WHERE tenant = {tenant} AND program = {program.Name} AND key = {run.Key} AND retry = {retry}
+                AND instance IS NULL
+            """
+        );
+    }
+
+    /// <summary>Takes back the delivery of an event that was handled during the export.</summary>
+    /// <remarks>An instance in the archive would recognize it, but a packed one is never activated.</remarks>
+    private void DropDelivery(SqlTransaction transaction, string target, SqlText hasInstance)
+    {
+        SqlText isPacked = $"tenant = {tenant} AND NOT {hasInstance}";
+        transaction.Add($"DELETE FROM iridium_inbox WHERE {isPacked} AND target = {target} AND kind = 'event'");
+        transaction.Add($"DELETE FROM iridium_run WHERE {isPacked} AND program = {target} AND ended_at IS NULL");
+    }
+
+    private SqlText Is(EventIdentity identity) =>
+        $"tenant = {tenant} AND id_hash = {identity.IdHash} AND source_hash = {identity.SourceHash}";
+}

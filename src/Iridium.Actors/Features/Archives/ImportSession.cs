@@ -1,0 +1,258 @@
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Deployments;
+using Iridium.Actors.Features.Failures;
+using Iridium.Actors.Features.Pauses;
+using Iridium.Actors.Features.Recipes;
+
+namespace Iridium.Actors.Features.Archives;
+
+/// <summary>Writes one import to the store in short transactions, so that it appears entirely or not at all.</summary>
+/// <remarks>
+/// The rows are written to their ordinary tables. They count as usage, but <see cref="TenantTable.IdOf"/> hides them,
+/// and the import's pause keeps them from running. One last transaction publishes them all. Disposing the session
+/// before that removes them.
+/// </remarks>
+internal sealed class ImportSession(SqlDatabase database, string tenant, TenantLimits quotas) : IAsyncDisposable
+{
+    private const string Unchanged = "Nothing was imported.";
+
+    private readonly CancellationTokenSource _disposed = new();
+    private readonly long _id = PauseTable.NewId();
+    private readonly ImportTable _imports = new(database);
+    private readonly Dictionary<string, DeploymentState> _states = [];
+    private Task? _renewing;
+    private long _stagedBatches;
+    private bool _hasFilledTenant;
+
+    public long TenantId { get; private set; }
+
+    public TenantLimits Quotas { get; set; } = quotas;
+
+    /// <summary>Available once the import has begun.</summary>
+    public EventImport Events => field ??= new EventImport(database, TenantId);
+
+    /// <summary>The links of the imported programs have been revoked this often, and must stay revoked.</summary>
+    public long LinkEpoch { get; set; }
+
+    /// <summary>Written when the import is published; null for none.</summary>
+    public TenantSettings? Settings { get; set; }
+
+    /// <summary>Binds the import to the tenant as it is now, so that its deletion ends the import.</summary>
+    /// <exception cref="ProgramRejectedException">The tenant exists, or another import of it is running.</exception>
+    public async Task BeginAsync(CancellationToken cancellationToken)
+    {
+        TenantId = await _imports.BeginAsync(_id, tenant, cancellationToken).ConfigureAwait(false);
+        _renewing = _imports.KeepRenewingAsync(_id, _disposed.Token);
+    }
+
+    /// <exception cref="ProgramRejectedException">The import was abandoned.</exception>
+    /// <exception cref="QuotaExceededException">The tenant has no room.</exception>
+    public async Task StageAsync(ImportBatch batch, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        await database.WriteAsync("import", transaction => WriteAsync(transaction, batch)).ConfigureAwait(false);
+        _stagedBatches++;
+        database.Storage.Add(tenant, batch.StoredBytes);
+        // These are counted too, or a failover that loses the last one would publish a truncated blob.
+        foreach (Func<SqlTransaction, ValueTask<bool>> step in BlobTable.RemainingSteps(batch.Blobs))
+        {
+            await database.WriteAsync("import", transaction => CountAsync(transaction, step)).ConfigureAwait(false);
+            _stagedBatches++;
+        }
+        await RequireRoomAsync().ConfigureAwait(false);
+
+        async ValueTask<bool> CountAsync(SqlTransaction transaction, Func<SqlTransaction, ValueTask<bool>> step)
+        {
+            await LockAsync(transaction);
+            return await step(transaction);
+        }
+    }
+
+    /// <inheritdoc cref="TenantSettings.WriteAsync" path="/returns"/>
+    public async Task<List<string>> PublishAsync()
+    {
+        try
+        {
+            return await database.WriteAsync("import", WritePublicationAsync).ConfigureAwait(false);
+        }
+        catch (StoreUnavailableException outage)
+        {
+            throw new StoreUnavailableException(
+                $"{outage.Message} The import has happened either entirely or not at all. "
+                    + "`iridium ps --status suspended` shows which.",
+                outage
+            );
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _disposed.CancelAsync().ConfigureAwait(false);
+        _disposed.Dispose();
+        if (_renewing is null)
+            return;
+        await _renewing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        try
+        {
+            await _imports.AbandonAsync(_id, TenantId).ConfigureAwait(false);
+            database.Storage.NoteChange(tenant);
+            // The count that has refused the archive would refuse the tenant's calls too.
+            if (_hasFilledTenant)
+                await database.Storage[tenant].CountAsync().ConfigureAwait(false);
+        }
+        catch (StoreUnavailableException)
+        {
+            // The import is no longer renewed, so the sweep removes its rows.
+        }
+    }
+
+    private async ValueTask<List<string>> WritePublicationAsync(SqlTransaction transaction)
+    {
+        await LockAsync(transaction);
+        if (await DeploymentNames.FindConflictAsync(transaction, TenantId) is { } name)
+            throw Invalid($"The name '{name}' belongs to both a deployment and a program that another one started");
+        if (Events.Mismatch is { } id)
+            throw Invalid($"The waiting event '{id}' differs from the one in the log");
+        foreach ((string deployment, DeploymentState state) in _states)
+            new DeploymentStates(database).Write(transaction, TenantId, deployment, state);
+        FailureInbox.AppendImported(transaction, TenantId);
+        transaction.Add(
+            $"UPDATE iridium_tenant SET link_epoch = {LinkEpoch} WHERE id = {TenantId} AND link_epoch < {LinkEpoch}"
+        );
+        List<string> omissions = Settings is null ? [] : await Settings.WriteAsync(transaction, TenantId);
+        ImportTable.Publish(transaction, _id, TenantId);
+        Revisions.Advance(transaction, tenant);
+        return omissions;
+    }
+
+    private async ValueTask LockAsync(SqlTransaction transaction)
+    {
+        long? tenantId = await TenantTable.LockRowAsync(transaction, tenant);
+        if (tenantId != TenantId)
+            throw new ProgramRejectedException($"The tenant {tenant} was deleted during the import. {Unchanged}");
+        if (!await ImportTable.TryRenewAsync(transaction, _id))
+            throw new ProgramRejectedException(
+                $"The import was abandoned, because this node did not reach the store for too long. {Unchanged} "
+                    + "Import again."
+            );
+        // Each transaction of the import is counted, which shows whether the store has lost an earlier one.
+        SqlText count = $"UPDATE iridium_pause SET steps = steps + 1 WHERE id = {_id} AND steps = {_stagedBatches}";
+        if (await transaction.ExecuteAsync(count) == 0)
+            throw new ProgramRejectedException(
+                $"The store has gone back in time, and has lost a part of the import. {Unchanged} Import again."
+            );
+    }
+
+    private async ValueTask<bool> WriteAsync(SqlTransaction transaction, ImportBatch batch)
+    {
+        DeletionLog.Hold(transaction);
+        await LockAsync(transaction);
+        WriteVersions(transaction, batch.Versions);
+        var origins = batch.Origins.ToDictionary(key => key, key => OriginTable.AddAndHold(transaction, key));
+        await transaction.FlushAsync();
+        List<SqlStatement> rows = batch.Parts.ConvertAll(part =>
+            part.IsFirst
+                ? Insert(transaction, part, origins[OriginKey.Of(part.Program.Record)].Rows[0])
+                : Extend(transaction, part)
+        );
+        await transaction.FlushAsync();
+        if (rows.FindIndex(row => row.Changes == 0) is >= 0 and var repeated)
+            throw Invalid($"'{batch.Parts[repeated].Program.Record.Id}' has the name or the id of an earlier program");
+        foreach (Action<SqlTransaction> insert in batch.Inserts)
+            insert(transaction);
+        // These stay if the import fails. Until they expire, they can only fail a request that is older.
+        if (batch.Deletions.Count > 0)
+            await DeletionLog.ImportAsync(transaction, tenant, batch.Deletions);
+        foreach ((BlobHash hash, ReadOnlyMemory<byte> data) in batch.Blobs)
+            BlobTable.BeginPut(transaction, hash, data, ImportTable.OwnerOf(tenant, _id));
+        await AddUsageAsync(transaction, batch);
+        return true;
+    }
+
+    private void WriteVersions(SqlTransaction transaction, List<DeploymentRecord> versions)
+    {
+        foreach (DeploymentRecord version in versions)
+        {
+            if (version.State != DeploymentState.Active)
+                _states[version.Name] = version.State;
+            transaction.Add(DeploymentTable.Insert(TenantId, version));
+        }
+        foreach (string deployment in versions.Select(version => version.Name).Distinct())
+            RecipeTable.ForgetEarlierOffers(transaction, TenantId, deployment);
+    }
+
+    private static InvalidArchiveException Invalid(string problem) =>
+        new($"{problem}. {Unchanged} Export the tenant again.");
+
+    private SqlStatement Insert(SqlTransaction transaction, ImportBatch.Part part, long origin)
+    {
+        ProgramRecord program = part.Program.Record;
+        (string, SqlValue)[] columns =
+        [
+            .. CatalogTable.ColumnsOfNew(program, program.State),
+            ("tenant", TenantId),
+            ("origin", origin),
+            ("sender", program.Sender),
+            ("proven_sequence", part.Program.LastSequence),
+            ("output_end", part.Program.OutputEnd),
+            ("oldest_at", OldestOf(part)),
+        ];
+        SqlStatement insert = transaction.Add(
+            $"""
+            INSERT INTO iridium_program ({columns:names}, previous_deletion)
+            VALUES ({columns:values}, {DeletionLog.Imported(program.PreviousDeletion)}) ON CONFLICT DO NOTHING
+            """
+        );
+        LabelTable.Replace(transaction, program.Instance, "", program.State.Labels);
+        return insert;
+    }
+
+    private static SqlStatement Extend(SqlTransaction transaction, ImportBatch.Part part) =>
+        transaction.Add(
+            $"""
+            UPDATE iridium_program SET oldest_at = COALESCE(oldest_at, {OldestOf(part)})
+            WHERE instance = {part.Program.Record.Instance}
+            """
+        );
+
+    /// <summary>Nothing is older than the program. The sweep finds the exact time when this one has passed.</summary>
+    private static DateTimeOffset? OldestOf(ImportBatch.Part part) =>
+        part.CanExpire ? part.Program.Record.Origin.CreatedAt : null;
+
+    private async ValueTask AddUsageAsync(SqlTransaction transaction, ImportBatch batch)
+    {
+        var added = new TenantUsage { Programs = batch.Parts.Count(part => part.IsFirst) };
+        TenantTable.AddUsage(transaction, $"id = {TenantId}", added);
+        if (Quotas.MaxPrograms is { } limit && await TenantTable.LockQuotaAsync(transaction, tenant, limit) > limit)
+            throw Exceeded($"{limit:N0} programs (max-programs)");
+    }
+
+    /// <summary>Only a count can tell how much of what has been staged is history.</summary>
+    private async Task RequireRoomAsync()
+    {
+        StorageAccount account = database.Storage[tenant];
+        if (FindExcess(account.Estimate) is null)
+            return;
+        if (FindExcess(await account.CountAsync().ConfigureAwait(false)) is not { } limit)
+            return;
+        _hasFilledTenant = true;
+        throw Exceeded(limit);
+    }
+
+    /// <remarks>
+    /// The history of suspended programs is not removed, so it needs a bound here. That is twice the budget, because a
+    /// busy tenant is somewhat over its budget when it is exported.
+    /// </remarks>
+    private string? FindExcess(StorageCount count) =>
+        count.Stored > Quotas.MaxStoredBytes ? $"{Quotas.MaxStoredBytes:N0} stored bytes (max-stored-bytes)"
+        : count.History / 2 > Quotas.MaxHistoryBytes
+            ? $"{Quotas.MaxHistoryBytes:N0} bytes of history (max-history-bytes)"
+        : null;
+
+    private QuotaExceededException Exceeded(string limit) =>
+        new(
+            $"With the archive, the tenant {tenant} would exceed its limit of {limit}. {Unchanged} "
+                + "Raise the limit with `iridium tenants limits`, and import again."
+        );
+}

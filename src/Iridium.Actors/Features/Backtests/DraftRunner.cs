@@ -1,0 +1,173 @@
+using System.Text.Json;
+using Iridium.Actors.Client;
+using Iridium.Actors.Engine.Node;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Tenants;
+using Iridium.Actors.Features.Deployments;
+using Iridium.Actors.Features.Events;
+using Iridium.Actors.Features.Webhooks;
+using Iridium.Palladium;
+using Iridium.Palladium.Code;
+using Iridium.Runtime.Backtests;
+using Iridium.Runtime.Failures;
+
+namespace Iridium.Actors.Features.Backtests;
+
+/// <summary>What a draft does with one event.</summary>
+/// <param name="Input">A sentence that says which event that was.</param>
+internal sealed record EventTrial(string Input, Backtest Result);
+
+/// <summary>Runs a deployment's undeployed source in its tenant's worker, and charges the tenant for it.</summary>
+internal sealed class DraftRunner(
+    string tenant,
+    string name,
+    ProgramSource source,
+    ClientContext context,
+    CancellationToken cancellationToken
+)
+{
+    /// <summary>The subject and the id of a made-up event.</summary>
+    private const string Sample = "sample";
+
+    /// <summary>How many of a subject's later events are searched for those that the run has caused.</summary>
+    private const int MaxLaterEvents = 20;
+
+    /// <summary>Long enough for a yearly renewal to come round.</summary>
+    private static readonly TimeSpan Future = TimeSpan.FromDays(400);
+
+    /// <summary>Runs a backtest of one event on undeployed source, with a clock that runs on into the future.</summary>
+    /// <param name="wanted">The id of a logged event, or the type of a sample; empty for the first handler's.</param>
+    /// <param name="data">That of a sample; null to make it from the declared type.</param>
+    /// <exception cref="InvalidScriptException">The source has errors.</exception>
+    /// <exception cref="ArgumentException">No handler gets such an event, or a sample needs its data.</exception>
+    public async Task<EventTrial> TryEventAsync(string wanted, JsonElement? data)
+    {
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        var deployer = new Deployer(tenant, name, new DeployOptions(), context, node, store, cancellationToken);
+        Candidate candidate = await deployer.CompileAsync(source).ConfigureAwait(false);
+        if (candidate.Template is not { ProgramKind: ProgramKind.Service, ParsedHandlers: [_, ..] handlers })
+            throw new ArgumentException("The draft has no handler. Add one with @on, or call its functions in a test.");
+        DateTimeOffset now = node.Clock.Now;
+        var queries = new BacktestQueries(store.Database, tenant);
+        (PastEvent? logged, EventOutline[] related) = await FindAsync(queries, wanted).ConfigureAwait(false);
+        if (logged is not null && data is not null)
+            throw new ArgumentException("A logged event has its own data. Leave the data empty, or enter a type.");
+        (PastEvent only, string input) = logged is null
+            ? MakeSample(handlers, wanted, data, now)
+            : (logged, $"The logged event {wanted}");
+        if (!handlers.Any(handler => only.Event.IsFor(name, handler)))
+            throw new ArgumentException($"No handler of the draft subscribes to '{only.Event.Type}'.");
+        string subject = only.Event.Subject is "" ? SubjectHistory.NoSubject : only.Event.Subject;
+        var log = new BacktestLog([subject], related.ToLookup(_ => subject));
+        using var backtester = new Backtester(
+            tenant,
+            context,
+            node,
+            store,
+            candidate.Code,
+            current: null,
+            cancellationToken
+        );
+        return new EventTrial(input, await backtester.RunOneAsync(only, log, now + Future).ConfigureAwait(false));
+    }
+
+    public async Task<IReadOnlyList<TestOutcome>> RunTestsAsync()
+    {
+        ProgramSource.Validate(source);
+        var client = new IridiumClient(tenant, context);
+        Deployment? current = await client.GetDeploymentAsync(name, cancellationToken).ConfigureAwait(false);
+        HostFunctions host = await client
+            .GetGrantedAsync(current?.Grants ?? new Grants(), cancellationToken)
+            .ConfigureAwait(false);
+        Compile code = TenantTools.CompilationOf(source, host);
+        TestsRun run = await new TenantCopies(tenant, context, cancellationToken)
+            .AskAsync<TestsRun>(limits => new RunTests(code.Source, code.Host, limits))
+            .ConfigureAwait(false);
+        return run.Outcomes;
+    }
+
+    /// <returns>The latest event with an id, and its outline followed by those of its subject's next events.</returns>
+    private async Task<(PastEvent?, EventOutline[])> FindAsync(BacktestQueries queries, string id)
+    {
+        if (
+            id is ""
+            || await Read(new() { Id = id }).FirstOrDefaultAsync(cancellationToken).ConfigureAwait(false)
+                is not { } found
+        )
+            return (null, []);
+        if (await queries.ReadAsync([found.Number]).ConfigureAwait(false) is not [var (_, whole)])
+            return (null, []);
+        var logged = new PastEvent(found.Number, found.PublishedAt, whole);
+        if (whole.Subject is "")
+            return (logged, [found]);
+        IAsyncEnumerable<EventOutline> next = Read(new() { Subject = whole.Subject, After = found.Number })
+            .TakeLast(MaxLaterEvents)
+            .Reverse();
+        return (logged, [found, .. await next.ToArrayAsync(cancellationToken).ConfigureAwait(false)]);
+
+        IAsyncEnumerable<EventOutline> Read(EventQuery query) =>
+            queries.ReadBackwardAsync(new IridiumEvents(tenant, context).Validate(query), cancellationToken);
+    }
+
+    private (PastEvent, string) MakeSample(Handler[] handlers, string type, JsonElement? data, DateTimeOffset now)
+    {
+        if (type is "" && EventNames.IsSystem(handlers[0].Pattern))
+            type = EventNames.HealthTypes.FirstOrDefault(one => EventNames.Matches(handlers[0].Pattern, one), "");
+        if (type is "")
+            type = handlers[0].Pattern.Replace("*", Sample, StringComparison.Ordinal);
+        Handler handler = Array.Find(handlers, one => EventNames.Matches(one.Pattern, type))
+            ?? throw new ArgumentException(
+                $"'{type}' is neither the id of a logged event nor a type that the draft handles, such as "
+                    + $"'{handlers[0].Pattern}'."
+            );
+        if (handler.Times is not null)
+            return (
+                new(0, now, StoredEvent.OfOccurrence(name, handler.Function, now)),
+                "An occurrence of the schedule"
+            );
+        if (MakeHealthEvent(type) is { } health)
+        {
+            (health.Id, health.At) = (Sample, now);
+            if (data is not null)
+                health.Json = JsonSerializer.SerializeToUtf8Bytes(data).ToByteString();
+            context.CheckSize("The data is", health.Json.Length);
+            return (new(0, now, health), $"A sample of {type}: {health.Json.ToStringUtf8()}");
+        }
+        data ??= context.Host.DataTypeOf(type) is { } declared
+            ? SampleData.Of(declared, now)
+            : throw new ArgumentException(
+                $$"""The data of '{{type}}' is not declared. Enter the event's data, such as {"id": 7}."""
+            );
+        return (new(0, now, EventOf(type, data.Value, now)), $"A sample of {type}: {data}");
+    }
+
+    private StoredEvent? MakeHealthEvent(string type)
+    {
+        // No deployment gets the events about its own health.
+        string other = name == Sample ? "other" : Sample;
+        return type switch
+        {
+            EventNames.Failing => HealthEvents.Failing(other, Sample, "ValueError", new($"{other}.py", 1), depth: 0),
+            EventNames.Recovered => HealthEvents.Recovered(other, depth: 0),
+            EventNames.NearlyFull => HealthEvents.NearlyFull(storedBytes: 900_000_000, maxStoredBytes: 1_000_000_000),
+            _ => null,
+        };
+    }
+
+    /// <param name="data">For a webhook, the body of its request.</param>
+    private StoredEvent EventOf(string type, JsonElement data, DateTimeOffset now)
+    {
+        if (type.StartsWith(EventNames.WebhookPrefix, StringComparison.Ordinal))
+        {
+            byte[] body = JsonSerializer.SerializeToUtf8Bytes(data);
+            context.CheckSize("The body is", body.Length);
+            Dictionary<string, string> headers = new() { ["content-type"] = "application/json" };
+            string webhook = type[EventNames.WebhookPrefix.Length..];
+            return new ReceivedRequest("POST", "", headers, body).ToEvent(webhook, Sample, now);
+        }
+        var example = new IridiumEvent(type, data) { Subject = Sample, Id = Sample };
+        StoredEvent stored = new IridiumEvents(tenant, context).ToStored(example, out _);
+        stored.At = now;
+        return stored;
+    }
+}

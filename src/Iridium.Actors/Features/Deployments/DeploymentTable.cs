@@ -1,0 +1,206 @@
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Archives;
+using Iridium.Actors.Features.Events;
+using Iridium.Actors.Features.Pauses;
+using Iridium.Actors.Features.Recipes;
+using Iridium.Actors.Features.Schedules;
+
+namespace Iridium.Actors.Features.Deployments;
+
+/// <summary>A template that programs are on, or that new instances get.</summary>
+/// <param name="Deployment">Empty for programs that no deployment has started.</param>
+/// <param name="Instances">Those that have not ended.</param>
+/// <param name="OldCalls">If not 0, only the instances with these <see cref="CatalogState.OldCalls"/>.</param>
+internal sealed record UsedVersion(
+    string Tenant,
+    string Deployment,
+    int Number,
+    BlobHash Template,
+    long Instances,
+    long OldCalls
+);
+
+/// <summary>The versions of deployments, and which of them instances use.</summary>
+internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options)
+{
+    private static SqlText Select(string tenant) =>
+        $"""
+            SELECT CAST({tenant} AS TEXT) AS tenant, name, version, template, image, deployed_at, schedules,
+                recipe_problem, {PauseTable.OfVersion} AS pause,
+                {DeploymentStates.Of($"d.tenant", $"d.name")} AS deployment_state
+            FROM iridium_deployment d WHERE tenant = {TenantTable.IdOf(tenant)}
+            """;
+
+    public static SqlText SelectVersions(string tenant, string name) =>
+        $"{Select(tenant)} AND name = {name} ORDER BY version";
+
+    public static SqlText Origins(string tenant, string name) =>
+        $"FROM iridium_origin o WHERE o.tenant = {TenantTable.IdOf(tenant)} AND o.deployment = {name}";
+
+    private static readonly SqlText NotEnded = $"""
+        FROM iridium_program p {Db.Index("iridium_program_origin")}
+        WHERE p.origin = o.id AND {StoredStatus.IsAlive("p")}
+        """;
+
+    /// <summary>
+    /// Adds a version if it directly follows the latest one. The first creates its tenant if necessary.
+    /// </summary>
+    /// <returns>Whether it was added.</returns>
+    public Task<bool> AddAsync(DeploymentRecord deployment) => database.WriteAsync("deploy", async transaction =>
+        {
+            (_, string name, int version, _, _, _) = deployment;
+            // A later version must not bring back a tenant that has been deleted during its plan.
+            long? locked =
+                version == 1
+                    ? await TenantTable.CreateAndLockAsync(transaction, deployment.Tenant)
+                    : await TenantTable.LockAsync(transaction, deployment.Tenant);
+            if (locked is not { } tenant)
+                return false;
+            await ImportTable.RequireNoneAsync(transaction, deployment.Tenant);
+            if (version == 1 && await DeploymentNames.IsTakenAsync(transaction, tenant, name))
+                return false;
+            SqlText versions = $"FROM iridium_deployment WHERE tenant = {tenant} AND name = {name}";
+            SqlText followsLatest = $"{version - 1} = COALESCE((SELECT MAX(version) {versions}), 0)";
+            SqlText insert = $"{Insert(tenant, deployment)} WHERE {followsLatest}";
+            if (await transaction.ExecuteAsync(insert) == 0)
+                return false;
+            RecipeTable.ForgetEarlierOffers(transaction, tenant, name);
+            await ScheduleTable.AlignAsync(transaction, tenant, name, deployment.DeployedAt);
+            await new Redeliveries(database).CatchUpAsync(transaction, tenant, deployment);
+            VersionPruning.Schedule(transaction, tenant, deployment, options.KeptVersions);
+            Revisions.Advance(transaction, deployment.Tenant);
+            return true;
+        });
+
+    /// <summary>Returns the statement that adds a version. A condition can follow it.</summary>
+    public static SqlText Insert(long tenant, DeploymentRecord version)
+    {
+        (string, SqlValue)[] columns =
+        [
+            ("tenant", tenant),
+            ("name", version.Name),
+            ("version", version.Version),
+            ("template", version.Template.Hex),
+            ("image", version.Image.Hex),
+            ("deployed_at", version.DeployedAt),
+            ("handlers", version.Handlers),
+            ("schedules", version.Schedules),
+            ("occurs_at", ScheduleState.Parse(version.Schedules).Min(schedule => schedule.Next)),
+            ("recipe_offer", version.RecipeVersion > 0 ? (long?)version.RecipeVersion : null),
+        ];
+        return $"INSERT INTO iridium_deployment ({columns:names}) SELECT {columns:values}";
+    }
+
+    /// <param name="version">Null for the latest.</param>
+    public Task<DeploymentRecord?> FindAsync(string tenant, string name, int? version = null) =>
+        database.FindAsync(
+            $"""
+            {Select(tenant)} AND name = {name} AND version BETWEEN {version ?? 0} AND {version ?? int.MaxValue}
+            ORDER BY version DESC LIMIT 1
+            """,
+            Read
+        );
+
+    /// <summary>Reads one page of latest versions, ordered by name.</summary>
+    public Task<IReadOnlyList<DeploymentRecord>> ListAsync(string tenant, string? after, int limit) =>
+        database.QueryAsync(
+            $"""
+            {Select(tenant)} AND name > {after ?? ""} AND version = (SELECT MAX(v.version) FROM iridium_deployment v
+                WHERE v.tenant = d.tenant AND v.name = d.name)
+            ORDER BY name LIMIT {limit}
+            """,
+            Read
+        );
+
+    /// <summary>Reads all versions, the oldest first.</summary>
+    public Task<IReadOnlyList<DeploymentRecord>> ListVersionsAsync(string tenant, string name) =>
+        database.QueryAsync(SelectVersions(tenant, name), Read);
+
+    /// <summary>Reads one page of versions, the oldest first.</summary>
+    public Task<IReadOnlyList<DeploymentRecord>> ListVersionsAsync(string tenant, string name, int after, int limit) =>
+        database.QueryAsync(
+            $"{Select(tenant)} AND name = {name} AND version > {after} ORDER BY version LIMIT {limit}",
+            Read
+        );
+
+    /// <summary>Reads the latest versions, the newest first.</summary>
+    public Task<IReadOnlyList<DeploymentRecord>> ListLatestVersionsAsync(string tenant, string name, int limit) =>
+        database.QueryAsync($"{Select(tenant)} AND name = {name} ORDER BY version DESC LIMIT {limit}", Read);
+
+    /// <summary>
+    /// Returns the versions that programs which have not ended are on, in ascending order, without counting the
+    /// programs.
+    /// </summary>
+    public Task<IReadOnlyList<int>> ListUsedVersionsAsync(string tenant, string name) =>
+        database.QueryAsync<int>(
+            $"SELECT DISTINCT o.version {Origins(tenant, name)} AND EXISTS (SELECT 1 {NotEnded}) ORDER BY o.version"
+        );
+
+    /// <summary>Reads those of all tenants that are not being deleted, and an index entry for each instance.</summary>
+    public Task<IReadOnlyList<UsedVersion>> ListAllUsedAsync() =>
+        database.QueryAsync<UsedVersion>(
+            $"""
+            SELECT t.name AS tenant, u.deployment, u.version AS number, u.template, u.old_calls,
+                CAST(SUM(u.instances) AS BIGINT) AS instances
+            FROM (
+                SELECT o.tenant, o.deployment, o.version, o.template, COUNT(*) AS instances, 0 AS old_calls
+                FROM iridium_origin o CROSS JOIN iridium_program p {Db.Index("iridium_program_origin")}
+                WHERE p.origin = o.id AND {StoredStatus.IsAlive("p")} AND o.deleted_by IS NULL
+                GROUP BY o.tenant, o.id
+                UNION ALL
+                SELECT o.tenant, o.deployment, o.version, o.template, p.instances, p.old_calls
+                FROM (SELECT origin, old_calls, COUNT(*) AS instances
+                    FROM iridium_program p {Db.Index("iridium_program_origin")}
+                    WHERE old_calls <> 0 AND {StoredStatus.IsAlive("p")} GROUP BY origin, old_calls) p
+                JOIN iridium_origin o ON o.id = p.origin WHERE o.deleted_by IS NULL
+                UNION ALL
+                SELECT d.tenant, d.name, d.version, d.template, 0, 0
+                FROM iridium_deployment d
+                WHERE NOT EXISTS (SELECT 1 FROM iridium_deployment later
+                    WHERE later.tenant = d.tenant AND later.name = d.name AND later.version > d.version)
+            ) u JOIN iridium_tenant t ON t.id = u.tenant
+            WHERE t.deleted_by IS NULL AND NOT t.is_importing
+            GROUP BY t.name, u.deployment, u.version, u.template, u.old_calls
+            """
+        );
+
+    /// <summary>Counts the programs that have not ended, by version. It reads an index entry for each.</summary>
+    /// <param name="rejectedVersion">The version whose rejections are counted.</param>
+    public Task<IReadOnlyList<VersionUsage>> CountInstancesAsync(string tenant, string name, int rejectedVersion) =>
+        database.QueryAsync<VersionUsage>(
+            $"""
+            SELECT version, CAST(SUM(instances) AS BIGINT) AS instances, CAST(SUM(rejected) AS BIGINT) AS rejected
+            FROM (
+                SELECT o.version, (SELECT COUNT(*) {NotEnded}) AS instances,
+                    (SELECT COUNT(*) FROM iridium_program p {Db.Index("iridium_program_rejection")}
+                        WHERE p.origin = o.id AND p.rejection IS NOT NULL AND p.held_version = {rejectedVersion}
+                        AND {StoredStatus.IsAlive("p")}) AS rejected
+                {Origins(tenant, name)} AND EXISTS (SELECT 1 {NotEnded})) origins
+            GROUP BY version ORDER BY version
+            """
+        );
+
+    /// <summary>Deletes all versions. The caller holds the tenant's lock, and advances the revision.</summary>
+    public static SqlStatement Delete(SqlTransaction transaction, long tenant, string name)
+    {
+        SqlStatement deletion = BlobTable.DeleteReferences(
+            transaction,
+            "iridium_deployment",
+            $"tenant = {tenant} AND name = {name}"
+        );
+        OriginTable.DeleteUnused(transaction, tenant, name);
+        DeploymentStates.Delete(transaction, tenant, name);
+        BlobTable.ReleaseOwner(transaction, tenant, BlobOwnerKind.Deployment, name);
+        return deletion;
+    }
+
+    public static DeploymentRecord Read(SqlRow row) =>
+        row.As<DeploymentRecord>() with
+        {
+            State = DeploymentStates.Read(row),
+            Schedules = row.TextOrNull("schedules"),
+            RecipeProblem = row.DecodedOrNull("recipe_problem"),
+            IsSuspended = row.LongOrNull("pause") is not null,
+        };
+}

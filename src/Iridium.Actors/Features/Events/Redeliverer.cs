@@ -1,0 +1,144 @@
+using Akka.Actor;
+using Iridium.Actors.Client;
+using Iridium.Actors.Engine.Jobs;
+using Iridium.Actors.Engine.Node;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Tenants;
+
+namespace Iridium.Actors.Features.Events;
+
+/// <summary>Previews, starts and advances the jobs that deliver logged events.</summary>
+internal sealed class Redeliverer(string tenant, ClientContext context, NodeServices node, ProgramStore store)
+{
+    /// <summary>The bounds that <see cref="RedeliveryPreview"/> documents.</summary>
+    private const int MaxPreviewed = 100_000,
+        MaxSubjects = 100;
+
+    private const int PreviewPage = 1000;
+
+    private readonly Redeliveries _table = new(store.Database);
+
+    public async Task<RedeliveryPreview> PreviewAsync(
+        string deployment,
+        RedeliveryOptions options,
+        CancellationToken cancellationToken
+    )
+    {
+        RedeliveryScope scope = await ScopeOfAsync(deployment, options).ConfigureAwait(false);
+        var events = Paging.ReadAllAsync<ExaminedEvent>(
+            PreviewPage,
+            async last => await _table.ExamineAsync(scope, last?.Number ?? 0, PreviewPage).ConfigureAwait(false),
+            cancellationToken
+        );
+        (long examined, long count) = (0, 0);
+        (HashSet<string> affected, HashSet<string> overtaken) = ([], []);
+        await foreach (ExaminedEvent logged in events.Take(MaxPreviewed).ConfigureAwait(false))
+        {
+            examined++;
+            string subject = logged.Header.Subject;
+            if (logged.WasHandled && subject.Length > 0 && affected.Contains(subject))
+                overtaken.Add(subject);
+            if (logged.Deliveries.Length == 0)
+                continue;
+            count++;
+            affected.Add(subject);
+        }
+        return new RedeliveryPreview
+        {
+            Count = count,
+            IsComplete = examined < MaxPreviewed,
+            LogStartsAt = await new EventQueries(store.Database).FindStartAsync(tenant).ConfigureAwait(false),
+            SubjectsWithLaterEvents = [.. overtaken.Order(StringComparer.Ordinal).Take(MaxSubjects)],
+        };
+    }
+
+    public async Task<JobDescription> StartAsync(string deployment, RedeliveryOptions options)
+    {
+        RedeliveryScope scope = await ScopeOfAsync(deployment, options).ConfigureAwait(false);
+        Tenant owner = await AdmitAsync().ConfigureAwait(false);
+        long total = await _table.CountAsync(scope).ConfigureAwait(false);
+        long id = node.Environment.NewAscendingId();
+        JobRecord job = JobRecord.New(id, JobAction.Redeliver, tenant, deployment, options.Rate, total, node.Clock.Now);
+        await _table.StartAsync(job, scope, owner.Limits.MaxConcurrentJobs).ConfigureAwait(false);
+        node.Routes.LocalJobs.Tell(new JobActor.ReadJobs(), ActorRefs.NoSender);
+        return job.Description;
+    }
+
+    /// <returns>The number of events that it has examined.</returns>
+    public async Task<int> StepAsync(JobRecord job, int limit)
+    {
+        if (await _table.FindScopeAsync(job).ConfigureAwait(false) is not { } scope)
+            return 0;
+        try
+        {
+            await AdmitAsync().ConfigureAwait(false);
+        }
+        catch (IridiumException obstacle)
+            when (scope.IsOfRollout && obstacle is TenantSuspendedException or QuotaExceededException)
+        {
+            throw new StepPostponedException(obstacle);
+        }
+        (HashSet<long> failing, HashSet<long> sent) = ([], []);
+        List<ExaminedEvent> page = [];
+        if (scope.LastFailed > 0)
+            page = await _table.ExamineAsync(scope, Redeliveries.PositionOf(job), limit).ConfigureAwait(false);
+        foreach (ExaminedEvent logged in page)
+        {
+            foreach (Redelivery delivery in logged.Deliveries)
+            {
+                if (delivery.PassesInbox && await TrySendAgainAsync(delivery).ConfigureAwait(false))
+                    sent.Add(logged.Number);
+                else if (delivery.Replaced is { Status: RunStatus.Failed, Instance: { } instance })
+                    failing.Add(instance);
+            }
+        }
+        page = await _table.StepAsync(job, scope, limit, [.. failing], sent, node.Clock.Now).ConfigureAwait(false);
+
+        // These events were history, and are unfinished work again.
+        List<ExaminedEvent> queued = page.FindAll(logged => logged.Deliveries.Length > 0);
+        long bytes = queued.Sum(logged => logged.Bytes + (1 + 2 * logged.Deliveries.Length) * EventLog.RowBytes);
+        store.Database.Storage.Add(tenant, bytes);
+        if (failing.Count > 0)
+            node.Inbox.NudgeNotices(tenant);
+        foreach (string target in queued.SelectMany(one => one.Deliveries).Select(one => one.Route.Target).Distinct())
+            node.Inbox.NudgeEvents(new ProgramId(tenant, target));
+        return page.Count;
+    }
+
+    /// <returns>False if the run stays failed, which the job counts.</returns>
+    private async Task<bool> TrySendAgainAsync(Redelivery delivery)
+    {
+        PastRun failed = delivery.Replaced!;
+        var options = new RetryOptions { Again = true, Run = failed.Key };
+        try
+        {
+            ProgramHandle program = new IridiumClient(tenant, context).GetProgram(
+                new ProgramId(tenant, failed.Program)
+            );
+            await program.RetryAsync(options).ConfigureAwait(false);
+            return true;
+        }
+        catch (IridiumException refusal) when (refusal is not (StoreUnavailableException or NodeUnavailableException))
+        {
+            return false;
+        }
+    }
+
+    private async Task<Tenant> AdmitAsync()
+    {
+        Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
+        await CallAdmission.CheckAsync(owner, StorageNeed.Repair).ConfigureAwait(false);
+        return owner;
+    }
+
+    private Task<RedeliveryScope> ScopeOfAsync(string deployment, RedeliveryOptions options)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        if (options is { Since: null, Subject: null })
+            throw new ArgumentException("Say which events to deliver: give 'since', 'subject' or both.");
+        if (options.Subject is not null)
+            EventNames.ValidateSubject(options.Subject);
+        IridiumJobs.ValidateRate(options.Rate, nameof(options));
+        return _table.ScopeOfAsync(tenant, deployment, options);
+    }
+}

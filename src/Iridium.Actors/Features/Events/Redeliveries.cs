@@ -1,0 +1,292 @@
+using System.Text.Json;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Pauses;
+using Iridium.Actors.Features.Runs;
+using Iridium.Actors.Features.Schedules;
+using Iridium.Palladium.Code;
+
+namespace Iridium.Actors.Features.Events;
+
+/// <summary>What a redelivery examines. Its bounds keep it from following new events or its own failures.</summary>
+/// <param name="LastFailed">The highest number of a failed run that starts anew; 0 for none.</param>
+internal sealed record RedeliveryScope(
+    string Tenant,
+    string Deployment,
+    DateTimeOffset? Since,
+    string? Subject,
+    long LastEvent,
+    long LastFailed
+)
+{
+    /// <summary>The types that it leaves out, because an earlier version has subscribed to them.</summary>
+    public string[] FormerPatterns { get; init; } = [];
+
+    /// <summary>Whether a rollout has started it. Nobody watches such a job, or would start it again.</summary>
+    public bool IsOfRollout { get; init; }
+}
+
+/// <summary>A logged event, and what a redelivery does with it.</summary>
+internal sealed record ExaminedEvent(long Number, StoredEvent Header, DateTimeOffset PublishedAt, long Bytes)
+{
+    public Redelivery[] Deliveries { get; init; } = [];
+
+    /// <summary>Whether a handler of the deployment has started for it.</summary>
+    public bool WasHandled { get; init; }
+
+    /// <inheritdoc cref="InboxRow.Routing"/>
+    public long Routing { get; init; }
+}
+
+/// <summary>The jobs that take logged events to a deployment's inbox.</summary>
+/// <remarks>A step decides and writes under the tenant's lock, so two jobs never deliver one event twice.</remarks>
+internal sealed class Redeliveries(SqlDatabase database)
+{
+    private sealed record BeforeRelease(string? Handlers, DateTimeOffset InstalledAt, long LastEvent, bool IsDisabled);
+
+    /// <summary>Bounds a redelivery by the events and the runs that exist now.</summary>
+    public async Task<RedeliveryScope> ScopeOfAsync(string tenant, string deployment, RedeliveryOptions options)
+    {
+        long lastEvent = await LastAsync("iridium_event").ConfigureAwait(false);
+        long lastFailed = options.Again ? await LastAsync("iridium_run").ConfigureAwait(false) : 0;
+        return new RedeliveryScope(tenant, deployment, options.Since, options.Subject, lastEvent, lastFailed);
+
+        Task<long> LastAsync(string table) =>
+            database.FindAsync<long>(
+                $"SELECT MAX(number) FROM {SqlText.Raw(table)} WHERE tenant = {TenantTable.IdOf(tenant)}"
+            );
+    }
+
+    /// <returns>Null if the job has ended.</returns>
+    public Task<RedeliveryScope?> FindScopeAsync(JobRecord job) =>
+        database.FindAsync($"SELECT definition FROM iridium_job WHERE id = {job.Id} AND definition IS NOT NULL", row =>
+            JsonSerializer.Deserialize<RedeliveryScope>(row.Bytes("definition"))!
+        );
+
+    public Task<long> CountAsync(RedeliveryScope scope) =>
+        database.FindAsync<long>($"SELECT COUNT(*) {EventsOf(scope, after: 0)}");
+
+    /// <exception cref="QuotaExceededException">The tenant has <paramref name="maxRunning"/> jobs.</exception>
+    public Task StartAsync(JobRecord job, RedeliveryScope scope, int? maxRunning) =>
+        database.WriteAsync("job", async transaction =>
+        {
+            await TenantTable.LockAsync(transaction, scope.Tenant);
+            await PauseTable.RequireNoTransferAsync(transaction, scope.Tenant);
+            await JobTable.RequireRoomAsync(transaction, job, maxRunning);
+            return Insert(transaction, job, scope);
+        });
+
+    /// <summary>
+    /// Starts a job for the events that a version's new subscriptions have missed, if there can be any. The transaction
+    /// must hold the tenant's lock and add that version, so that each event is either routed to it or examined.
+    /// </summary>
+    public async ValueTask CatchUpAsync(SqlTransaction transaction, long tenant, DeploymentRecord added)
+    {
+        if (added.CatchUpSince is not { } releasedAt)
+            return;
+        SqlText versions = $"FROM iridium_deployment WHERE tenant = {tenant} AND name = {added.Name}";
+        SqlText query = $"""
+            SELECT handlers, (SELECT MIN(deployed_at) {versions}) AS installed_at,
+                COALESCE((SELECT MAX(number) FROM iridium_event WHERE tenant = {tenant}), 0) AS last_event,
+                {DeploymentStates.Of($"{tenant}", $"{added.Name}")} IS NOT DISTINCT FROM 'disabled' AS is_disabled
+            {versions} AND version = {added.Version - 1}
+            """;
+        (string? handlers, DateTimeOffset installedAt, long lastEvent, bool isDisabled) = (
+            await transaction.FindAsync<BeforeRelease>(query)
+        )!;
+        string[] former = PatternsOf(handlers);
+        if (isDisabled || !PatternsOf(added.Handlers).Except(former).Any())
+            return;
+        DateTimeOffset since = releasedAt > installedAt ? releasedAt : installedAt;
+        var scope = new RedeliveryScope(added.Tenant, added.Name, since, Subject: null, lastEvent, LastFailed: 0)
+        {
+            FormerPatterns = former,
+            IsOfRollout = true,
+        };
+        long total = await transaction.FindAsync<long>($"SELECT COUNT(*) {EventsOf(scope, after: 0)}");
+        if (total == 0)
+            return;
+        long id = database.Environment.NewAscendingId();
+        var job = JobRecord.New(id, JobAction.Redeliver, added.Tenant, added.Name, rate: null, total, added.DeployedAt);
+        Insert(transaction, job, scope);
+
+        static string[] PatternsOf(string? handlers) =>
+            [.. from one in Handler.Parse(handlers ?? "") where one.Times is null select one.Pattern];
+    }
+
+    /// <summary>Returns the events that follow one, and changes nothing.</summary>
+    public Task<List<ExaminedEvent>> ExamineAsync(RedeliveryScope scope, long after, int limit) =>
+        database.ReadAsync(transaction => ExamineAsync(transaction, scope, after, limit));
+
+    /// <summary>Returns the number of the last event that a job has examined.</summary>
+    public static long PositionOf(JobRecord job) => JobRecord.ParseId(job.After ?? "") ?? 0;
+
+    /// <summary>Queues a job's next events, unless another node has taken this step or the job has ended.</summary>
+    /// <param name="failing">The programs whose failures the step can close.</param>
+    /// <param name="sent">The events that were sent past the inbox for this step.</param>
+    /// <returns>The events that it has examined.</returns>
+    public Task<List<ExaminedEvent>> StepAsync(
+        JobRecord job,
+        RedeliveryScope scope,
+        int limit,
+        long[] failing,
+        HashSet<long> sent,
+        DateTimeOffset now
+    ) => database.WriteAsync<List<ExaminedEvent>>("job", async transaction =>
+        {
+            // A deletion also locks programs before their tenant.
+            List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, failing);
+            long? locked = await TenantTable.LockAsync(transaction, scope.Tenant);
+            await PauseTable.RequireNoTransferAsync(transaction, scope.Tenant);
+            SqlText take = $"""
+                UPDATE iridium_job SET step = step + 1 WHERE id = {job.Id} AND step = {job.Step} AND status = 'running'
+                """;
+            if (locked is not { } tenant || await transaction.ExecuteAsync(take) == 0)
+                return [];
+            List<ExaminedEvent> page = await ExamineAsync(transaction, scope, PositionOf(job), limit);
+            foreach (ExaminedEvent logged in page)
+            {
+                DateTimeOffset at = logged.Deliveries.Any(one => one.KeepsTime) ? logged.PublishedAt : now;
+                var routed = new RoutedEvent(tenant, $"{logged.Number}", logged.Header, at);
+                foreach (Redelivery delivery in logged.Deliveries.Where(CanQueue))
+                    EventRouter.Add(transaction, routed, delivery.Route, logged.Routing);
+            }
+            IEnumerable<Redelivery> queued = page.SelectMany(logged => logged.Deliveries).Where(CanQueue);
+            Replace(transaction, tenant, [.. queued.Select(one => one.Replaced).OfType<PastRun>()], programs);
+            JobTable.Count(transaction, job, JobCounts.Of([.. page.Select(OutcomeOf)]));
+            if (page.Count < limit)
+                JobTable.End(transaction, job, JobStatus.Completed, error: null, now);
+            else
+                transaction.Add(
+                    $"UPDATE iridium_job SET after_name = {JobRecord.FormatId(page[^1].Number)} WHERE id = {job.Id}"
+                );
+            return page;
+
+            // A run that has failed since the step began stays failed, because its program is not locked.
+            bool CanQueue(Redelivery delivery) =>
+                delivery.Replaced is not { Status: RunStatus.Failed, Instance: { } instance }
+                || (!delivery.PassesInbox && failing.Contains(instance));
+
+            JobOutcomeStatus? OutcomeOf(ExaminedEvent logged) =>
+                !logged.Deliveries.All(CanQueue) ? JobOutcomeStatus.Failed
+                : logged.Deliveries.Length > 0 || sent.Contains(logged.Number) ? JobOutcomeStatus.Succeeded
+                : JobOutcomeStatus.Skipped;
+        });
+
+    private static SqlStatement Insert(SqlTransaction transaction, JobRecord job, RedeliveryScope scope)
+    {
+        JobTable.Insert(transaction, job);
+        byte[] definition = JsonSerializer.SerializeToUtf8Bytes(scope);
+        return transaction.Add($"UPDATE iridium_job SET definition = {definition} WHERE id = {job.Id}");
+    }
+
+    /// <summary>Marks runs as retried, and closes their failures.</summary>
+    private static void Replace(SqlTransaction transaction, long tenant, PastRun[] runs, List<LockedProgram> programs)
+    {
+        long[] numbers = [.. runs.Select(run => run.Number)];
+        transaction.Add(
+            $"UPDATE iridium_run SET status = 'retried' WHERE tenant = {Db.Hidden(tenant)} AND number IN {numbers}"
+        );
+        foreach (ProgramRecord program in programs.Select(one => one.Record))
+        {
+            int failures = runs.Count(run => run.Status == RunStatus.Failed && run.Instance == program.Instance);
+            long closed = program.DismissedFailures + Math.Min(failures, program.OpenFailures);
+            CatalogState upToThem = program.State with { UnobservedFailures = closed };
+            if (closed > program.DismissedFailures)
+                CatalogTable.Dismiss(transaction, program with { State = upToThem });
+        }
+    }
+
+    private static SqlText EventsOf(RedeliveryScope scope, long after)
+    {
+        var query = new EventQuery
+        {
+            Since = scope.Since,
+            Subject = scope.Subject,
+            After = after,
+        };
+        return $"{EventQueries.Logged(scope.Tenant, query)} AND +e.number <= {scope.LastEvent}";
+    }
+
+    private static PastRun ReadRun(SqlRow row)
+    {
+        // Only its program gives a run's cause a call, when the handler starts.
+        bool hasStarted =
+            RunCause.Parser.ParseFrom(row.Bytes("cause")).Call.Length > 0
+            || row.DecodedOrNull("outcome") is RunTable.HandledBefore or RunTable.Overlapped;
+        RunStatus status = row.Named<RunStatus>("status");
+        return new PastRun(row.Long("number"), row.Text("program"), row.Text("handler"), status, hasStarted)
+        {
+            Key = row.Long("key"),
+            Instance = row.LongOrNull("instance"),
+            PrecedesWaiting = row.Bool("precedes_waiting"),
+            FollowsWaiting = row.Bool("has_waiting") && !row.Bool("precedes_waiting"),
+            OpenFailures = row.LongOrNull("open_failures") ?? 0,
+        };
+    }
+
+    private async ValueTask<List<ExaminedEvent>> ExamineAsync(
+        SqlTransaction transaction,
+        RedeliveryScope scope,
+        long after,
+        int limit
+    )
+    {
+        SqlText tenant = TenantTable.IdOf(scope.Tenant);
+        SqlQuery<Subscriber> found = EventRouter.ReadSubscribers(transaction, tenant, scope.Deployment);
+        List<ExaminedEvent> page = await transaction.QueryAsync(
+            $"""
+            SELECT e.number, {EventLog.HeaderColumns}, e.published_at, CAST(length(e.data) AS BIGINT) AS bytes
+            {EventsOf(scope, after)} {EventQueries.InOrder} LIMIT {limit}
+            """,
+            row => new ExaminedEvent(
+                row.Long("number"),
+                EventLog.ToHeader(row),
+                row.Time("published_at"),
+                row.Long("bytes")
+            )
+        );
+        if (found.Rows is not [var subscriber])
+            throw new ProgramSuspendedException($"The deployment '{scope.Deployment}' has been disabled or deleted.");
+        long[] numbers = [.. page.Select(logged => logged.Number)];
+        SqlText waiting = $"""
+            SELECT 1 FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
+            WHERE n.tenant = r.tenant AND n.target = r.program AND n.kind = 'event'
+            """;
+        List<(long Event, PastRun Run)> rows = await transaction.QueryAsync(
+            $"""
+            SELECT event, number, program, handler, status, key, instance, cause, outcome,
+                (status = 'failed' AND EXISTS ({waiting} AND n.event >= r.event)) AS precedes_waiting,
+                (status = 'failed' AND EXISTS ({waiting})) AS has_waiting,
+                CASE WHEN status = 'failed' THEN (SELECT p.unobserved_failures - p.dismissed_failures
+                    FROM iridium_program p WHERE p.instance = r.instance AND p.ended_at IS NULL) END AS open_failures
+            FROM iridium_run r {Db.Index("iridium_run_event")}
+            WHERE tenant = {tenant} AND event IN {numbers} AND {Db.Unindexed(
+                "deployment"
+            )} = {scope.Deployment}
+                AND status <> 'retried'
+            ORDER BY event, number
+            """,
+            row => (row.Long("event"), ReadRun(row))
+        );
+        ILookup<long, PastRun> runs = rows.ToLookup(row => row.Event, row => row.Run);
+        ScheduleState[] schedules = page.Exists(logged => logged.Header.IsOccurrence)
+            ? await ScheduleTable.ReadStoredAsync(transaction, tenant, scope.Deployment)
+            : [];
+        long salt = database.Environment.NewAscendingId();
+        page = page.ConvertAll(logged =>
+            logged with
+            {
+                Deliveries = RedeliveryRules.Choose(Route(logged.Header), [.. runs[logged.Number]], scope.LastFailed),
+                WasHandled = runs[logged.Number].Any(run => run.HasStarted),
+                Routing = subscriber.Routing,
+            }
+        );
+        return RedeliveryRules.MarkPassing(page);
+
+        EventRoute[] Route(StoredEvent logged) =>
+            scope.FormerPatterns.Any(pattern => EventNames.Matches(pattern, logged.Type))
+                ? []
+                : subscriber.Route(ScheduleState.Readdress(schedules, scope.Deployment, logged), salt);
+    }
+}

@@ -1,0 +1,172 @@
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Pauses;
+using Iridium.Actors.Features.Runs;
+using Iridium.Palladium.Code;
+
+namespace Iridium.Actors.Features.Events;
+
+/// <summary>Removes the events of one subject, with their runs and instances, a page at a time.</summary>
+/// <remarks>
+/// Only a run leads to the instance of a plain handler. They go in one transaction, so an erasure that is repeated
+/// after a crash finds all that is left. The instances' data is purged afterward, as for any deletion.
+/// </remarks>
+internal sealed class SubjectEraser(SqlDatabase database, string tenant, string subject)
+{
+    private const int PageSize = 256;
+
+    private const string Reason = "Its subject was erased.";
+
+    private readonly SqlText _tenant = TenantTable.IdOf(tenant);
+
+    /// <param name="Targets">The names of the instances that are per subject, whether or not those exist.</param>
+    /// <param name="IsComplete">False if there may be more children.</param>
+    private sealed record Found(long[] Instances, string[] Targets, bool IsComplete);
+
+    /// <returns>How many events it has removed, and whether it must be called again.</returns>
+    public Task<(int Events, bool HasMore)> ErasePageAsync() => database.DeleteAsync(ErasePageAsync);
+
+    /// <summary>Waits for the creations that the erasure could not see, because they had not been committed.</summary>
+    /// <remarks>Later ones see the deletions of their names. No program is locked, which a creation may need.</remarks>
+    /// <returns>Whether the subject has an instance again.</returns>
+    public Task<bool> AwaitCreationsAsync() =>
+        database.DeleteAsync(async transaction =>
+        {
+            if (await transaction.FindAsync<long?>($"SELECT {_tenant} AS id") is not { } id)
+                return false;
+            TenantTable.ExcludeCreations(transaction, id);
+            return (await FindInstancesAsync(transaction, events: [])).Instances.Length > 0;
+        });
+
+    /// <summary>Removes the data of the deleted instances, and their unnamed children.</summary>
+    public async Task PurgeAsync()
+    {
+        if (await database.FindAsync<long?>($"SELECT {_tenant} AS id").ConfigureAwait(false) is not { } id)
+            return;
+        await new Deletions(database).PurgeTenantAsync(id).ConfigureAwait(false);
+        database.Storage.NoteChange(tenant);
+        await database.ScrubAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Returns those of some events that must stay, because only they lead an erasure to a child.</summary>
+    public static async ValueTask<IEnumerable<long>> FindNeededAsync(
+        SqlTransaction transaction,
+        long tenant,
+        long[] events
+    )
+    {
+        List<(long Event, long Parent)> plain = await transaction.QueryAsync(
+            $"""
+            SELECT r.event, r.program FROM iridium_event e CROSS JOIN iridium_run r {Db.Index("iridium_run_event")}
+            WHERE e.tenant = {Db.Hidden(tenant)} AND e.number IN {events} AND {Db.Unindexed("e.subject")} IS NOT NULL
+                AND r.tenant = e.tenant AND r.event = e.number
+                AND r.program LIKE '%/{SqlText.Raw(EventNames.OwnKeyPrefix)}%'
+            """,
+            row => (row.Long("event"), DeletionLog.SubjectOf(row.Text("program")))
+        );
+        if (plain.Count == 0)
+            return [];
+        SqlText children = ChildrenOf($"{tenant}", [.. plain.Select(run => run.Parent)]);
+        HashSet<long> parents = [.. await transaction.QueryAsync<long>($"SELECT DISTINCT parent {children}")];
+        return plain.Where(run => parents.Contains(run.Parent)).Select(run => run.Event);
+    }
+
+    /// <summary>Selects the unnamed children <c>p</c> of the programs whose names have some hashes.</summary>
+    private static SqlText ChildrenOf(SqlText tenant, long[] parents) =>
+        $"""
+            FROM iridium_program p {Db.Index("iridium_program_parent")}
+            WHERE p.tenant = {tenant}
+                AND parent IN {parents} AND parent IS NOT NULL AND +parent_sender IS NOT NULL
+            """;
+
+    private async ValueTask<(int Events, bool HasMore)> ErasePageAsync(SqlTransaction transaction)
+    {
+        SqlText logged = EventQueries.Logged(tenant, new EventQuery { Subject = subject });
+        SqlText page = $"SELECT e.number {logged} {EventQueries.InOrder} LIMIT {PageSize}";
+        long[] events = [.. await transaction.QueryAsync<long>(page)];
+        Found expected = await FindInstancesAsync(transaction, events);
+        List<LockedProgram> programs = await Deletions.LockAsync(transaction, expected.Instances);
+        if (await TenantTable.LockRowAsync(transaction, tenant) is not { } id)
+            return (0, false);
+        await PauseTable.RequireNoTransferAsync(transaction, tenant);
+        if (await TryShortenQueueAsync(transaction, id, expected.Targets))
+            return (0, true);
+
+        events = [.. await transaction.QueryAsync<long>(page)];
+        // This waits for a commit that starts one of their handlers, so the next query sees its instance.
+        var cancelled = await EventRouter.CancelAsync(transaction, id, $"SELECT call_key {RunsOf(events)}", Reason);
+        // The events of later pages would start in a successor.
+        foreach (string target in expected.Targets)
+            await EventRouter.CancelAsync(transaction, id, KeysOf(target), Reason);
+        foreach (string target in cancelled.Select(row => row.Target).Except(expected.Targets))
+            InboxTable.Advance(transaction, _tenant, target);
+        Found current = await FindInstancesAsync(transaction, events);
+
+        Deletions.DeleteWithChildren(transaction, programs);
+        // A node that has read an event already would otherwise create its instance after the erasure.
+        DeletionLog.Add(transaction, tenant, current.Targets);
+        // Nodes find the activations of deleted programs with their next leases.
+        if (programs.Exists(program => program.Record.State.Owner is not null))
+            Revisions.Advance(transaction, tenant);
+        if (!expected.IsComplete || current.Instances.Except(expected.Instances).Any())
+            return (0, true);
+        RunTable.DeleteOfEvents(transaction, id, events);
+        transaction.Add(
+            $"UPDATE iridium_event SET {EventLog.KeepOnlyId} WHERE tenant = {Db.Hidden(id)} AND number IN {events}"
+        );
+        return (events.Length, events.Length == PageSize);
+    }
+
+    /// <summary>Cancels a page of a queue that is too long to go with its instance.</summary>
+    /// <remarks>
+    /// The first events of each instance stay until it goes. Its timers wait behind them, and a reminder would
+    /// otherwise be sent for an invoice whose payment has just been cancelled.
+    /// </remarks>
+    /// <returns>False if all queues are short enough.</returns>
+    private async ValueTask<bool> TryShortenQueueAsync(SqlTransaction transaction, long id, string[] targets)
+    {
+        foreach (string target in targets)
+        {
+            SqlText surplus = $"{KeysOf(target)} LIMIT {PageSize} OFFSET {PageSize}";
+            if (await EventRouter.CancelAsync(transaction, id, surplus, Reason) is { Count: PageSize })
+                return true;
+        }
+        return false;
+    }
+
+    private SqlText KeysOf(string target) => $"SELECT n.key {InboxTable.EventsOf(_tenant, target)}";
+
+    private SqlText RunsOf(long[] events) =>
+        $"FROM iridium_run {Db.Index("iridium_run_event")} WHERE tenant = {_tenant} AND event IN {events}";
+
+    /// <remarks>
+    /// A subject's instance outlives its events. In a deployment without handlers for subjects, the same key can mean
+    /// something else, such as order 7 instead of ticket 7.
+    /// </remarks>
+    private async ValueTask<Found> FindInstancesAsync(SqlTransaction transaction, long[] events)
+    {
+        SqlQuery<string> ofRuns = transaction.Add<string>($"SELECT DISTINCT program {RunsOf(events)}");
+        List<(string Name, string Handlers)> versions = await transaction.QueryAsync(
+            $"SELECT DISTINCT name, handlers FROM iridium_deployment WHERE tenant = {_tenant} AND handlers IS NOT NULL",
+            row => (row.Text("name"), row.Text("handlers"))
+        );
+        versions.RemoveAll(one => Handler.Parse(one.Handlers).All(handler => handler.Kind == HandlerKind.Own));
+        string[] names = [.. ofRuns.Rows.Union(versions.Select(one => $"{one.Name}/{subject}"))];
+
+        SqlQuery<long>[] instances = Array.ConvertAll(names, name =>
+            transaction.Add<long>(
+                $"SELECT instance FROM iridium_program p {Db.ByName} WHERE p.tenant = {_tenant} AND name = {name}"
+            )
+        );
+        // Children follow their parent's deletion, unless that parent has expired or was replaced.
+        long[] parents = Array.ConvertAll(names, DeletionLog.SubjectOf);
+        List<long> children = await transaction.QueryAsync<long>(
+            $"SELECT instance {ChildrenOf(_tenant, parents)} ORDER BY instance LIMIT {PageSize}"
+        );
+        return new Found(
+            [.. children.Union(instances.SelectMany(found => found.Rows))],
+            Array.FindAll(names, name => !EventNames.IsOwnName(name)),
+            children.Count < PageSize
+        );
+    }
+}

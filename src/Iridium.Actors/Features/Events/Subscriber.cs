@@ -1,0 +1,88 @@
+using Iridium.Palladium.Code;
+
+namespace Iridium.Actors.Features.Events;
+
+/// <summary>Decides which handlers of a deployment's version get an event. It is pure.</summary>
+internal sealed record Subscriber(string Deployment, int Version, Handler[] Handlers)
+{
+    /// <summary>Changes whenever an event could get other handlers, but not with a deploy that keeps them.</summary>
+    public long Routing { get; } = EventRoute.HashOf(Handlers);
+
+    public Handler[] Schedules => Array.FindAll(Handlers, handler => handler.Times is not null);
+
+    /// <summary>Says from which version a row has its handler. One that must be routed again names none.</summary>
+    public EventMark MarkOf(InboxRow row)
+    {
+        var mark = new EventMark(row.Position, row.IsSerial) { PublishedAt = row.PublishedAt };
+        if (row.Routing != Routing)
+            return mark;
+        return mark with { Version = row.PinnedVersion ?? Version, Handlers = row.PinnedVersion is null ? Routing : 0 };
+    }
+
+    /// <summary>Returns the calls that take an event to its handlers.</summary>
+    /// <inheritdoc cref="StoredEvent.Route" path="/param"/>
+    public EventRoute[] Route(StoredEvent published, long salt) => [.. published.Route(Deployment, Handlers, salt)];
+
+    /// <summary>Returns the handlers of an event whose instance stays on another version than its deployment.</summary>
+    /// <param name="wanted">The handlers of the deployed version. Its plain ones have instances of their own.</param>
+    /// <param name="own">Those of the instance's version.</param>
+    public static EventRoute[] Pin(EventRoute[] wanted, EventRoute[] own)
+    {
+        List<EventRoute> chosen = [.. wanted.Where(route => route.IsPlain)];
+        Queue<EventRoute> renamed = new(wanted.ExceptBy(own.Select(route => route.Function), route => route.Function));
+        foreach (EventRoute route in own)
+        {
+            EventRoute? deployed = Array.Find(wanted, other => other.Function == route.Function);
+            if (deployed is null)
+                renamed.TryDequeue(out deployed);
+            if (!route.IsPlain)
+                chosen.Add(route);
+            // A handler that is plain only in the instance's version runs there, with the others.
+            else if (deployed is { IsPlain: false })
+                chosen.Add(route with { Target = deployed.Target, IsSerial = deployed.IsSerial });
+        }
+        return [.. chosen.DistinctBy(route => route.Function)];
+    }
+
+    /// <summary>Keeps an event waiting for the handlers that were removed, unless new ones take their place.</summary>
+    /// <remarks>
+    /// It is skipped only when its turn has come. Otherwise a deploy that is rolled back, or that the instance rejects,
+    /// would drop the whole backlog.
+    /// </remarks>
+    /// <param name="chosen">The result of <see cref="Reroute"/>.</param>
+    /// <param name="refused">The route whose turn has come; otherwise null.</param>
+    public static EventRoute[] KeepPlace(EventRoute[] chosen, EventRoute[] waiting, EventRoute? refused) =>
+        chosen.All(route => waiting.Any(old => old.Function == route.Function))
+            ? [.. chosen.UnionBy(waiting.Where(route => route != refused), route => route.Function)]
+            : chosen;
+
+    /// <summary>Returns the handlers that a waiting event gets, after its deployment's handlers have changed.</summary>
+    /// <remarks>
+    /// No name runs twice. If a handler that has had the event is gone, a new name can be that handler again. It then
+    /// gets the event only in place of a waiting handler of its form.
+    /// </remarks>
+    /// <param name="wanted">The handlers that would get a new event.</param>
+    /// <param name="waiting">Those for which the event is in the inbox.</param>
+    /// <param name="served">The names of those that have started, or for which it was discarded.</param>
+    public static EventRoute[] Reroute(EventRoute[] wanted, EventRoute[] waiting, IReadOnlyCollection<string> served)
+    {
+        List<EventRoute> gone = [.. waiting.Where(route => !IsWanted(route.Function))];
+        bool mayRepeat = !served.All(IsWanted);
+        List<EventRoute> chosen = [];
+        // Handlers start in the order of the source, so of several new names, the last have not run yet.
+        foreach (EventRoute route in Enumerable.Reverse(wanted))
+        {
+            if (!waiting.Any(other => other.Function == route.Function))
+            {
+                EventRoute? replaced = gone.Find(other => other.IsPlain == route.IsPlain);
+                if (served.Contains(route.Function) || (mayRepeat && replaced is null))
+                    continue;
+                gone.Remove(replaced!);
+            }
+            chosen.Insert(0, route);
+        }
+        return [.. chosen];
+
+        bool IsWanted(string function) => wanted.Any(route => route.Function == function);
+    }
+}

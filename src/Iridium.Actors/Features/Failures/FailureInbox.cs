@@ -1,0 +1,198 @@
+using System.Security.Cryptography;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Store.Sql;
+
+namespace Iridium.Actors.Features.Failures;
+
+/// <summary>Takes failures from commits, and later adds them to their groups.</summary>
+/// <remarks>
+/// Commits share no rows, so a commit only appends its failures, and a crash can neither lose nor repeat them. The
+/// sweep and every reader then move them into the groups, while they hold the tenant's lock.
+/// </remarks>
+internal sealed class FailureInbox(SqlDatabase database)
+{
+    /// <summary>Keeps one deployment with many kinds of failure from using all of its tenant's groups.</summary>
+    public const int MaxGroupsPerDeployment = 100;
+
+    /// <summary>Bounds the groups that are loaded whenever a tenant's new failures are grouped.</summary>
+    public const int MaxGroupsPerTenant = 1000;
+
+    /// <summary>Bounds how long the grouping of failures holds a tenant's lock.</summary>
+    private const int PageSize = 500;
+
+    /// <summary>A reader does not wait for more pages than this, because a flood may have no end.</summary>
+    private const int MaxPagesPerRead = 20;
+
+    /// <summary>Selects the <c>id</c> of each tenant that has failures to group.</summary>
+    /// <remarks>It steps from one tenant to the next in the key, so it does not read a backlog.</remarks>
+    public static readonly SqlText Tenants = $"""
+        WITH RECURSIVE failing (id) AS (
+            SELECT MIN(tenant) FROM iridium_occurrence
+            UNION ALL
+            SELECT (SELECT MIN(tenant) FROM iridium_occurrence WHERE tenant > failing.id)
+            FROM failing WHERE failing.id IS NOT NULL)
+        SELECT id FROM failing WHERE id IS NOT NULL
+        """;
+
+    public static void Append(SqlTransaction transaction, long instance, FailureOccurrence failure) =>
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_occurrence
+                (tenant, origin, instance, version, failed_at, times, type, place, message, ordinal, depth)
+            SELECT tenant, origin, instance, {failure.Version}, {failure.At}, {failure.Count}, {failure.Type:encoded},
+                {failure.Place.ToString():encoded}, {failure.Message:encoded}, {failure.Open?.Ordinal},
+                {(long?)failure.Open?.Depth}
+            FROM iridium_program WHERE instance = {instance}
+            """
+        );
+
+    /// <summary>An archive has no groups. Without one, a deployment that arrives failing would never recover.</summary>
+    public static void AppendImported(SqlTransaction transaction, long tenant) =>
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_occurrence
+                (tenant, origin, instance, version, failed_at, times, type, place, message, ordinal, depth)
+            SELECT p.tenant, p.origin, p.instance, (SELECT o.version FROM iridium_origin o WHERE o.id = p.origin),
+                {Db.Now}, 1, {FailureGroup.Other:encoded}, {SourceLocation.Unknown.ToString():encoded},
+                {"It was open when its program was imported.":encoded}, p.unobserved_failures, 0
+            FROM iridium_program p WHERE p.tenant = {tenant} AND {HealthSweep.IsOpen($"p.unobserved_failures")}
+            """
+        );
+
+    /// <summary>Groups what a tenant's programs have committed so far. It writes only if there is something.</summary>
+    public async Task DrainAsync(string tenant)
+    {
+        SqlText any = $"SELECT tenant FROM iridium_occurrence WHERE tenant = {TenantTable.IdOf(tenant)} LIMIT 1";
+        IReadOnlyList<long> found = await database.QueryAsync<long>(any).ConfigureAwait(false);
+        try
+        {
+            bool hasMore = found.Count > 0;
+            for (int page = 0; hasMore && page < MaxPagesPerRead; page++)
+                hasMore = await GroupPageAsync(found[0]).ConfigureAwait(false);
+        }
+        catch (StoreUnavailableException)
+        {
+            // A store that is full can still show the groups that it has.
+        }
+    }
+
+    /// <returns>Whether the tenant may have more.</returns>
+    public Task<bool> GroupPageAsync(long tenant) =>
+        database.WriteAsync("failures", transaction => GroupPageAsync(transaction, tenant));
+
+    private static async ValueTask<bool> GroupPageAsync(SqlTransaction transaction, long tenant)
+    {
+        // The deletion of a deployment takes the same lock, so no group of it appears afterward.
+        TenantTable.Lock(transaction, tenant);
+        SqlQuery<Entry> entries = transaction.Add(
+            $"""
+            SELECT c.id, c.instance, (SELECT p.name FROM iridium_program p WHERE p.instance = c.instance) AS program,
+                (SELECT o.deployment FROM iridium_origin o
+                    WHERE o.id = c.origin AND o.deleted_by IS NULL) AS deployment,
+                c.type, c.place, c.version, c.failed_at, c.message, c.times, c.ordinal, c.depth
+            FROM iridium_occurrence c WHERE c.tenant = {tenant} ORDER BY c.id LIMIT {PageSize}
+            """,
+            ReadEntry
+        );
+        List<(string Id, string Deployment)> existing = await transaction.QueryAsync(
+            $"SELECT id, deployment FROM iridium_failure WHERE tenant = {tenant} AND NOT is_deleted",
+            row => (row.Text("id"), row.Text("deployment"))
+        );
+        Dictionary<string, string> groups = existing.ToDictionary(group => group.Id, group => group.Deployment);
+        Entry[] admitted = [.. entries.Rows.Where(entry => entry.Deployment is not null).Select(Admit)];
+        foreach (IGrouping<string, Entry> same in admitted.GroupBy(entry => entry.Group))
+            Add(transaction, tenant, same.Key, [.. same]);
+        long[] ids = [.. entries.Rows.Select(entry => entry.Id)];
+        transaction.Add($"DELETE FROM iridium_occurrence WHERE tenant = {tenant} AND id IN {ids}");
+        return ids.Length == PageSize;
+
+        // No group ever makes room for another, so a flood of new kinds cannot hide an earlier failure.
+        Entry Admit(Entry entry)
+        {
+            if (groups.ContainsKey(entry.Group))
+                return entry;
+            bool isTenantFull = groups.Count >= MaxGroupsPerTenant;
+            if (isTenantFull || groups.Values.Count(name => name == entry.Deployment) >= MaxGroupsPerDeployment)
+                entry = entry with { Failure = entry.Failure.AsOther() };
+            // That group outlives the deployment, so it keeps none of the deployment's data.
+            if (isTenantFull && !groups.ContainsKey(entry.Group))
+                entry = entry with { Deployment = "", Program = "", Failure = entry.Failure with { Message = "" } };
+            groups[entry.Group] = entry.Deployment!;
+            return entry;
+        }
+    }
+
+    private static void Add(SqlTransaction transaction, long tenant, string id, Entry[] entries)
+    {
+        Entry last = entries.OrderBy(entry => entry.Failure.At).Last();
+        FailureOccurrence failure = last.Failure;
+        SqlText isGroup = $"tenant = {tenant} AND id = {id}";
+        transaction.Add(
+            $"""
+            UPDATE iridium_failure SET last_at = {failure.At}, program = {last.Program},
+                message = {failure.Message:encoded}
+            WHERE {isGroup} AND last_at <= {failure.At}
+            """
+        );
+        DateTimeOffset firstAt = entries.Min(entry => entry.Failure.At);
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_failure (tenant, id, deployment, first_at, last_at, program, message, type, place)
+            SELECT {tenant}, {id}, {last.Deployment}, {firstAt}, {failure.At}, {last.Program},
+                {failure.Message:encoded}, {failure.Type:encoded}, {failure.Place.ToString():encoded}
+            WHERE NOT EXISTS (SELECT 1 FROM iridium_failure WHERE {isGroup})
+            """
+        );
+        foreach (
+            IGrouping<(DateTimeOffset End, int Version), Entry> minute in entries.GroupBy(entry =>
+                (FailureTable.EndOfInterval(entry.Failure.At, minutes: 1), entry.Failure.Version)
+            )
+        )
+        {
+            long times = minute.Sum(entry => entry.Failure.Count);
+            FailureTable.Count(transaction, tenant, id, minute.Key.End, minutes: 1, minute.Key.Version, times);
+        }
+        LabelTable.AddToFailureGroup(transaction, id, [.. entries.Select(entry => entry.Instance).Distinct()]);
+        Entry[] open = Array.FindAll(entries, entry => entry is { Failure.Open: not null, Deployment: not "" });
+        foreach (IGrouping<long, long> ofProgram in open.GroupBy(one => one.Instance, one => one.Failure.Open!.Ordinal))
+            LabelTable.SetOrdinal(transaction, id, ofProgram.Key, ofProgram.Max());
+        if (open.MinBy(entry => entry.Failure.Open!.Depth) is { Failure.Open: { } first } opener)
+            transaction.Add(
+                $"""
+                UPDATE iridium_failure SET health = 'opened', open_instance = {opener.Instance},
+                    open_ordinal = {first.Ordinal}, depth = {first.Depth}
+                WHERE {isGroup} AND {Db.Unindexed("health")} = 'closed'
+                """
+            );
+        else if (last.Deployment is not "")
+            HealthSweep.OpenIfEventWaits(transaction, isGroup, [.. entries.Select(entry => entry.Instance)]);
+    }
+
+    private static Entry ReadEntry(SqlRow row) =>
+        new(
+            row.Long("id"),
+            row.Long("instance"),
+            row.TextOrNull("program") ?? "",
+            row.TextOrNull("deployment"),
+            new FailureOccurrence(
+                row.Decoded("type"),
+                StoredStatus.ReadPlace(row.Bytes("place")) ?? SourceLocation.Unknown,
+                row.Int("version"),
+                row.Time("failed_at"),
+                row.Decoded("message")
+            )
+            {
+                Count = row.Long("times"),
+                Open = row.LongOrNull("ordinal") is { } ordinal ? new OpenFailure(ordinal, row.Int("depth")) : null,
+            }
+        );
+
+    /// <param name="Deployment">Null if it has been deleted.</param>
+    private sealed record Entry(long Id, long Instance, string Program, string? Deployment, FailureOccurrence Failure)
+    {
+        public string Group =>
+            Convert.ToHexStringLower(
+                SHA256.HashData(ColumnCodec.Encode($"{Deployment}\0{Failure.Type}\0{Failure.Place}")).AsSpan(0, 6)
+            );
+    }
+}

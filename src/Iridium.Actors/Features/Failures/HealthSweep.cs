@@ -1,0 +1,277 @@
+using Iridium.Actors.Engine.Diagnostics;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Events;
+using Iridium.Actors.Features.Pauses;
+using Iridium.Actors.Features.Runs;
+using Iridium.Runtime.Failures;
+using Microsoft.Extensions.Logging;
+
+namespace Iridium.Actors.Features.Failures;
+
+/// <summary>Groups new failures, and publishes the changes of health as events.</summary>
+/// <remarks>
+/// <para>
+/// A group is <c>closed</c> until it gets an open failure, <c>opened</c> until that is published, and then
+/// <c>announced</c> until it has none left. Each change commits together with its event under the tenant's lock, so
+/// neither a crash nor a second sweeping node can lose or repeat one.
+/// </para>
+/// <para>
+/// Dismissals, retries, ends and deletions all close failures, and none of them tells the group. It remembers one open
+/// failure instead, so a pass reads one program for each announced group, however many have failed.
+/// </para>
+/// <para>
+/// A failure of top-level code is open while an event waits for that code. Each attempt replaces the instance, so the
+/// group remembers the event. It would otherwise recover and fail again with each attempt.
+/// </para>
+/// </remarks>
+internal sealed class HealthSweep(ProgramStore store, ILogger logger)
+{
+    /// <summary>The share of <c>MaxStoredBytes</c> at which the alert IridiumTenantNearlyFull fires too.</summary>
+    public const int NearlyFullPercent = 80;
+
+    /// <summary>A tenant can have a thousand groups that keep changing, and the others must not wait.</summary>
+    private const int MaxChangesOfTenant = 16;
+
+    /// <summary>The condition that the failure which a group <c>f</c> remembers has been closed.</summary>
+    private static readonly SqlText MayBeClosed = $"""
+        (SELECT 1 FROM iridium_program p WHERE p.instance = f.open_instance AND {IsOpen($"f.open_ordinal")}) IS NULL
+            AND (SELECT 1 FROM iridium_run r {Db.Index("iridium_run_event")}
+                WHERE r.tenant = f.tenant AND r.event = f.open_event AND {Db.Unindexed("r.deployment")} = f.deployment
+                    AND {Db.Unindexed("r.status")} = 'queued' LIMIT 1) IS NULL
+        """;
+
+    /// <summary>A condition on a group <c>f</c>, which unlike its health does not wait for the next pass.</summary>
+    public static readonly SqlText HasOpenFailure = $"""
+        CASE WHEN f.health = 'closed' THEN FALSE WHEN NOT ({MayBeClosed}) THEN TRUE ELSE EXISTS (
+            SELECT 1 FROM iridium_label l {Db.Index("iridium_label_term")} CROSS JOIN iridium_program p
+            WHERE l.kind = 'failure_group' AND l.term = {Db.Utf8("f.id")} AND l.tenant = f.tenant
+                AND p.instance = l.instance AND {IsOpen($"l.ordinal")}) END
+        """;
+
+    /// <summary>The first event that waits for a program <c>p</c> whose top-level code has failed, or null.</summary>
+    private static readonly SqlText StrandedEvent = $"""
+        CASE WHEN p.status = 'failed' AND p.ended_at IS NOT NULL THEN (
+            SELECT n.event FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
+            WHERE n.tenant = p.tenant AND n.target = p.name AND n.kind = 'event' ORDER BY n.position LIMIT 1) END
+        """;
+
+    /// <param name="Kind"><c>ungrouped</c>, <c>full</c>, or the health of a group.</param>
+    private sealed record Work(string Kind, long Tenant, long? Number);
+
+    private sealed record Group(
+        string Id,
+        string Deployment,
+        string Health,
+        byte[] Type,
+        byte[] Place,
+        long Depth,
+        long? OpenEvent
+    );
+
+    private sealed record Member(long Instance, long Ordinal);
+
+    private sealed record Usage(long StoredBytes, long MaxStoredBytes);
+
+    /// <summary>The effective limit of a tenant <c>t</c>; null for none.</summary>
+    private SqlText Limit =>
+        $"""
+            COALESCE(t.max_stored_bytes,
+                CASE WHEN t.name <> {ProgramId.DefaultTenant} THEN {store.DefaultMaxStoredBytes} END)
+            """;
+
+    /// <returns>Whether another pass may find more.</returns>
+    public async Task<bool> SweepAsync(DateTimeOffset now)
+    {
+        await store.HealthNotices.RegisterAsync().ConfigureAwait(false);
+        IReadOnlyList<Work> found = await FindWorkAsync(now).ConfigureAwait(false);
+        bool hasMore = false;
+        foreach (Work work in found.Where(IsUngrouped))
+            hasMore |= await store.FailureInbox.GroupPageAsync(work.Tenant).ConfigureAwait(false);
+        if (found.Any(IsUngrouped))
+            found = await FindWorkAsync(now).ConfigureAwait(false);
+        IEnumerable<Work> changes = found
+            .Where(work => !IsUngrouped(work))
+            .OrderBy(work => (work.Kind == "announced", work.Number))
+            .GroupBy(work => work.Tenant)
+            .SelectMany(ofTenant => ofTenant.Take(MaxChangesOfTenant));
+        foreach (Work work in changes)
+            hasMore |= await store
+                .Database.WriteAsync("health", transaction => ApplyAsync(transaction, work, now))
+                .ConfigureAwait(false);
+        return hasMore;
+
+        static bool IsUngrouped(Work work) => work.Kind == "ungrouped";
+    }
+
+    /// <summary>Returns the condition that a failure of a program <c>p</c> is open.</summary>
+    /// <remarks>The end of a program closes its failures, unless the run of an event still waits for a retry.</remarks>
+    public static SqlText IsOpen(SqlText ordinal) =>
+        $"""
+            p.dismissed_failures < {ordinal} AND {ordinal} <= p.unobserved_failures
+                AND (p.ended_at IS NULL OR {RunTable.HasFailedEvent})
+            """;
+
+    /// <summary>Opens a group if an event waits for the top-level code of one of its new programs.</summary>
+    public static void OpenIfEventWaits(SqlTransaction transaction, SqlText isGroup, long[] instances)
+    {
+        SqlText stranded = $"(SELECT MAX({StrandedEvent}) FROM iridium_program p WHERE p.instance IN {instances})";
+        transaction.Add(
+            $"""
+            UPDATE iridium_failure SET health = 'opened', open_event = {stranded}, depth = 0
+            WHERE {isGroup} AND {Db.Unindexed("health")} = 'closed' AND {stranded} IS NOT NULL
+            """
+        );
+    }
+
+    private SqlText IsNearlyFull(DateTimeOffset now) =>
+        $"""
+            t.stored_bytes * 100 / {NearlyFullPercent:literal} >= {Limit} AND t.name IS NOT NULL
+                AND NOT t.is_provisional AND (t.nearly_full_at IS NULL OR t.nearly_full_at <= {now.AddDays(-1)})
+            """;
+
+    private Task<IReadOnlyList<Work>> FindWorkAsync(DateTimeOffset now) =>
+        store.Database.QueryAsync<Work>(Sweepable(now));
+
+    /// <summary>Returns the query by which the sweep finds its work.</summary>
+    public SqlText Sweepable(DateTimeOffset now) =>
+        $"""
+            SELECT f.health AS kind, f.tenant, f.number FROM iridium_failure f {Db.Index("iridium_failure_last")}
+            WHERE f.health IN ('opened', 'announced') AND (f.health = 'opened' OR {MayBeClosed})
+                AND NOT {PauseTable.IsFrozen($"f.tenant")}
+            UNION ALL SELECT 'ungrouped', id, NULL FROM ({FailureInbox.Tenants}) ungrouped
+            UNION ALL SELECT 'full', t.id, NULL FROM iridium_tenant t
+                WHERE {IsNearlyFull(now)} AND NOT {PauseTable.IsFrozen($"t.id")}
+            """;
+
+    /// <returns>Whether anything has changed.</returns>
+    private async ValueTask<bool> ApplyAsync(SqlTransaction transaction, Work work, DateTimeOffset now)
+    {
+        long tenant = work.Tenant;
+        TenantTable.Lock(transaction, tenant);
+        string? name = await transaction.FindAsync<string>(
+            $"""
+            SELECT name FROM iridium_tenant t
+            WHERE id = {tenant} AND name IS NOT NULL AND NOT {PauseTable.IsFrozen($"t.id")}
+            """
+        );
+        if (name is null)
+            return false;
+        (bool hasChanged, StoredEvent? published) = work.Number is { } group
+            ? await AdvanceAsync(transaction, tenant, group)
+            : await WarnAsync(transaction, tenant, now);
+        if (published is null)
+            return hasChanged;
+        // An id that could be guessed could be taken early, which would suppress the event.
+        published.Id = Convert.ToHexStringLower(store.Database.Environment.NewSecret(16));
+        published.At = now;
+        // An event with too many handlers would be rejected at each sweep, and the application must still get it.
+        if (await store.Events.TryAppendAsync(transaction, name, [published], now) is [{ Rejection: { } rejection }])
+            logger.HealthEventMissed(name, $"its scripts. {rejection.Message}");
+        SqlStatement dropped = HealthNotices.Add(transaction, tenant, published);
+        await transaction.FlushAsync();
+        if (dropped.Changes > 0)
+            logger.HealthEventMissed(name, "the application, because too many wait. Check its event handler.");
+        store.Database.Storage.Add(name, storedBytes: 0, EventLog.RowBytes + published.CalculateSize());
+        return true;
+    }
+
+    private async ValueTask<(bool, StoredEvent?)> WarnAsync(SqlTransaction transaction, long tenant, DateTimeOffset now)
+    {
+        Usage? usage = await transaction.FindAsync<Usage>(
+            $"""
+            SELECT t.stored_bytes, {Limit} AS max_stored_bytes FROM iridium_tenant t
+            WHERE t.id = {tenant} AND {IsNearlyFull(now)}
+            """
+        );
+        if (usage is null)
+            return (false, null);
+        transaction.Add($"UPDATE iridium_tenant SET nearly_full_at = {now} WHERE id = {tenant}");
+        return (true, HealthEvents.NearlyFull(usage.StoredBytes, usage.MaxStoredBytes));
+    }
+
+    private static async ValueTask<(bool, StoredEvent?)> AdvanceAsync(
+        SqlTransaction transaction,
+        long tenant,
+        long number
+    )
+    {
+        SqlText isGroup = $"tenant = {tenant} AND number = {number}";
+        Group? group = await transaction.FindAsync<Group>(
+            $"""
+            SELECT id, deployment, health, type, place, depth, open_event FROM iridium_failure
+            WHERE {isGroup} AND health <> 'closed'
+            """
+        );
+        if (group is null)
+            return (false, null);
+        if (group.Health == "opened")
+        {
+            int depth = await FindDepthAsync(transaction, tenant, group);
+            Set($"health = 'announced', depth = {depth}");
+            SourceLocation place = StoredStatus.ReadPlace(group.Place) ?? SourceLocation.Unknown;
+            string type = ColumnCodec.DecodeText(group.Type);
+            return (true, HealthEvents.Failing(group.Deployment, group.Id, type, place, depth));
+        }
+        if (await FindOpenAsync(transaction, tenant, group.Id) is { } other)
+        {
+            Set($"open_instance = {other.Instance}, open_ordinal = {other.Ordinal}");
+            return (true, null);
+        }
+        if (await FindStrandedAsync(transaction, tenant, group.Id) is { } stranded)
+        {
+            Set($"open_event = {stranded}");
+            return (true, null);
+        }
+        // This is read last, so it sees each failure that was committed before the group's last one was closed.
+        SqlText ungrouped = $"""
+            SELECT 1 FROM iridium_occurrence c JOIN iridium_origin o ON o.id = c.origin
+            WHERE c.tenant = {tenant} AND c.ordinal IS NOT NULL AND o.deployment = {group.Deployment} LIMIT 1
+            """;
+        if (await transaction.FindAsync<bool>(ungrouped))
+            return (false, null);
+        Set($"health = 'closed', open_instance = NULL, open_ordinal = NULL, open_event = NULL, depth = NULL");
+        bool isFailing = await transaction.FindAsync<bool>(
+            $"""
+            SELECT 1 FROM iridium_failure
+            WHERE tenant = {tenant} AND deployment = {group.Deployment} AND health <> 'closed' LIMIT 1
+            """
+        );
+        return (true, isFailing ? null : HealthEvents.Recovered(group.Deployment, (int)group.Depth));
+
+        void Set(SqlText columns) => transaction.Add($"UPDATE iridium_failure SET {columns} WHERE {isGroup}");
+    }
+
+    /// <remarks>Top-level code is as deep as a handler, or two scripts could alert each other for ever.</remarks>
+    private static async ValueTask<int> FindDepthAsync(SqlTransaction transaction, long tenant, Group group)
+    {
+        if (group.OpenEvent is not { } number)
+            return (int)group.Depth;
+        byte[]? whole = await transaction.FindAsync<byte[]>(
+            $"SELECT data FROM iridium_event WHERE tenant = {tenant} AND number = {number}"
+        );
+        return StoredEvent.Parser.ParseFrom(whole ?? []).Depth + 1;
+    }
+
+    private static ValueTask<long?> FindStrandedAsync(SqlTransaction transaction, long tenant, string group) =>
+        transaction.FindAsync<long?>(
+            $"""
+            SELECT {StrandedEvent} FROM iridium_label l {Db.Index("iridium_label_term")} CROSS JOIN iridium_program p
+            WHERE {LabelTable.IsInGroup(group)} AND l.tenant = {tenant}
+                AND p.instance = l.instance AND {StrandedEvent} IS NOT NULL
+            LIMIT 1
+            """
+        );
+
+    /// <remarks>A batch works in the order of names, so the last one stays open longest.</remarks>
+    private static ValueTask<Member?> FindOpenAsync(SqlTransaction transaction, long tenant, string group) =>
+        transaction.FindAsync<Member>(
+            $"""
+            SELECT l.instance, l.ordinal
+            FROM iridium_label l {Db.Index("iridium_label_term")} CROSS JOIN iridium_program p
+            WHERE {LabelTable.IsInGroup(group)} AND l.tenant = {tenant}
+                AND l.ordinal IS NOT NULL AND p.instance = l.instance AND {IsOpen($"l.ordinal")}
+            ORDER BY l.name DESC LIMIT 1
+            """
+        );
+}

@@ -1,0 +1,57 @@
+using Iridium.Actors.Client;
+using Iridium.Actors.Engine.Node;
+using Iridium.Actors.Engine.Protocol;
+using Iridium.Actors.Engine.Store;
+
+namespace Iridium.Actors.Features.Pauses;
+
+/// <summary>Begins or ends the pause of a tenant or a deployment, and waits until all nodes obey.</summary>
+internal sealed class PauseSwitch(string tenant, ClientContext context, NodeServices node, ProgramStore store)
+{
+    private readonly RevisionConfirmation _confirmation = new(node, store);
+
+    public async Task SetSuspendedAsync(bool isSuspended, CancellationToken cancellationToken)
+    {
+        await store.Tenants.UpdateAsync(tenant, new TenantChange { IsSuspended = isSuspended }).ConfigureAwait(false);
+        // A node without a lease confirms nothing, but can have unnamed scripts.
+        await context.BroadcastAsync(tenant, new RefreshTenant(), CancellationToken.None).ConfigureAwait(false);
+        await CompleteAsync(deployment: null, endsPause: !isSuspended, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <returns>False if the state has changed since it was read. Nothing was changed then.</returns>
+    public async Task<bool> TrySetStateAsync(
+        DeploymentRecord seen,
+        DeploymentState state,
+        CancellationToken cancellationToken
+    )
+    {
+        if (seen.State == DeploymentState.Disabled)
+            await store.States.FinishDisablingAsync(tenant, seen.Name, node.Clock.Now).ConfigureAwait(false);
+        if (!await store.States.TrySetAsync(seen, state, node.Clock.Now).ConfigureAwait(false))
+            return false;
+        await CompleteAsync(seen.Name, endsPause: state == DeploymentState.Active, cancellationToken)
+            .ConfigureAwait(false);
+        if (state == DeploymentState.Disabled)
+        {
+            await store.States.FinishDisablingAsync(tenant, seen.Name, node.Clock.Now).ConfigureAwait(false);
+            node.Inbox.OfferRoom(tenant);
+            node.Inbox.NudgeNotices(tenant);
+        }
+        return true;
+    }
+
+    private async Task CompleteAsync(string? deployment, bool endsPause, CancellationToken cancellationToken)
+    {
+        try
+        {
+            node.Catalog.InvalidateDeployments();
+            await _confirmation.WaitAsync(tenant, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            // The change has woken a page of the rows, but a node that had not confirmed it postpones them again.
+            if (endsPause)
+                await store.Inbox.ReleaseAsync(tenant, deployment).ConfigureAwait(false);
+        }
+    }
+}

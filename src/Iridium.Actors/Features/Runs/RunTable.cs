@@ -1,0 +1,426 @@
+using Google.Protobuf;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Events;
+using Iridium.Runtime.Events;
+using Iridium.Runtime.Runs;
+
+namespace Iridium.Actors.Features.Runs;
+
+/// <summary>A run as it is listed.</summary>
+/// <param name="Number">Identifies it, and ascends in the order in which runs were first written.</param>
+internal sealed record ListedRun(long Number, string Program, ProgramRun Run)
+{
+    /// <summary>What it waits for, if its status is <see cref="RunStatus.Waiting"/> and that is known.</summary>
+    public string? WaitsFor { get; init; }
+
+    /// <inheritdoc cref="RunDescription.WaitingLine"/>
+    public string? WaitingLine { get; init; }
+
+    /// <inheritdoc cref="RunDescription.WaitsUntil"/>
+    public DateTimeOffset? WaitsUntil { get; init; }
+
+    /// <summary>The number of its event in the log; null for a call or a timer.</summary>
+    public long? Event { get; init; }
+
+    public string Deployment => Program.Split('/')[0];
+}
+
+/// <summary>How many of a deployment's runs have a status that is not final.</summary>
+internal sealed record OpenRuns(string Deployment, RunStatus Status, long Count);
+
+/// <summary>Selects the newest runs that match each property that is set.</summary>
+internal sealed record RunSelection(
+    int Limit,
+    string? Deployment = null,
+    string? Program = null,
+    RunStatus? Status = null
+)
+{
+    /// <summary>The highest <see cref="ListedRun.Number"/>.</summary>
+    public long? From { get; init; }
+
+    /// <summary>Only runs that have failed, whether or not they were retried or dismissed.</summary>
+    public bool HasFailed { get; init; }
+
+    /// <summary>Only the runs of these events, which a subject or an id must select.</summary>
+    public EventQuery? Events { get; init; }
+
+    /// <summary>Only the runs of the events with these numbers.</summary>
+    public long[]? EventNumbers { get; init; }
+
+    /// <summary>Only the calls and timers of <see cref="Program"/>, without reading the runs of its events.</summary>
+    public bool OmitsEvents { get; init; }
+}
+
+/// <summary>The list of runs.</summary>
+/// <remarks>
+/// An event's run is queued with its row in the inbox. From its start on, only its program's commits write it, so it
+/// agrees with the journal.
+/// </remarks>
+internal sealed class RunTable(SqlDatabase database)
+{
+    /// <summary>About how many runs of calls and timers a program keeps, apart from those in progress.</summary>
+    public const int MaxPerProgram = 1000;
+
+    /// <summary>The only reasons for which a skipped run must not be delivered again.</summary>
+    public const string HandledBefore = "Its instance has handled it before the export.",
+        Overlapped = "An earlier occurrence of its schedule had not ended.";
+
+    public const string InstanceDeleted = "Its instance was deleted.";
+
+    /// <summary>The runs of each status that <see cref="CountOpenAsync"/> reads.</summary>
+    public const int MaxCounted = 20_000;
+
+    /// <summary>Pruning reads all runs of a program. Keys are hashes, so one run in this many does it.</summary>
+    private const int PruneInterval = 256;
+
+    /// <summary>What a list needs from a run <c>r</c>, which is not its packed instance.</summary>
+    private static readonly SqlText Columns = $"""
+        r.number, r.program, r.key, r.cause, r.status, r.started_at, r.ended_at, r.output_start, r.output_end,
+        r.outcome, r.traceback, r.event
+        """;
+
+    private static readonly SqlText ByInstance = $"iridium_run {Db.Index("iridium_run_instance")}";
+
+    /// <summary>A condition on a program <c>p</c>: it has an open failure of an event's run.</summary>
+    public static readonly SqlText HasFailedEvent = $"""
+        (p.unobserved_failures > p.dismissed_failures AND EXISTS (
+            SELECT 1 FROM iridium_run f {Db.Index("iridium_run_instance")}
+            WHERE f.tenant = p.tenant AND f.instance = p.instance
+                AND {Db.Unindexed("f.status")} = 'failed' AND +f.event IS NOT NULL))
+        """;
+
+    /// <summary>Adds the run of an event at one handler, unless it exists.</summary>
+    /// <returns>The condition that finds it.</returns>
+    public static SqlText Queue(SqlTransaction transaction, RoutedEvent routed, EventRoute route)
+    {
+        var cause = new RunCause
+        {
+            Trigger = "Event",
+            Function = route.Function,
+            EventType = routed.Header.Type,
+            Subject = routed.Header.Subject,
+            EventId = routed.Header.Id,
+        };
+        long key = ProgramRun.KeyOf(route.IdempotencyKey);
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_run
+                (tenant, deployment, program, key, status, event, handler, call_key, started_at, cause)
+            VALUES ({routed.Tenant}, {route.Deployment}, {route.Target}, {key}, 'queued', {routed.Number},
+                {route.Function}, {route.IdempotencyKey}, {routed.PublishedAt}, {cause.ToByteArray()})
+            ON CONFLICT (tenant, program, key, retry) DO UPDATE SET status = 'queued', ended_at = NULL, outcome = NULL,
+                call_key = excluded.call_key, packed_instance = NULL
+            """
+        );
+        return $"tenant = {routed.Tenant} AND program = {route.Target} AND key = {key} AND retry = 0";
+    }
+
+    /// <summary>Ends runs whose rows the transaction has taken from the inbox.</summary>
+    public static void EndQueued(SqlTransaction transaction, long tenant, long[] runs, RunStatus status, string reason)
+    {
+        if (runs.Length == 0)
+            return;
+        transaction.Add(
+            $"""
+            UPDATE iridium_run SET status = {status}, ended_at = started_at, outcome = {reason:encoded}
+            WHERE tenant = {Db.Hidden(tenant)} AND number IN {runs}
+            """
+        );
+    }
+
+    public static void Write(SqlTransaction transaction, PendingCommit pending, TimeSpan retention)
+    {
+        (ProgramCommit commit, long instance) = (pending.Commit, pending.Instance);
+        foreach (AcceptedEvent accepted in commit.AcceptedEvents)
+        {
+            long key = ProgramRun.KeyOf(accepted.Key);
+            if (accepted.Replaces is { } failed)
+                Retry(transaction, commit.Program, failed, key, accepted.Handler);
+            else if (!commit.Runs.Any(run => run.Key == key))
+                transaction.Add(Accept(commit.Program, key, accepted.IsNew));
+        }
+        foreach (ProgramRun run in commit.Runs)
+        {
+            if (run.Status == RunStatus.Retried)
+                Retry(transaction, commit.Program, run.Key, run.Key);
+            else
+                transaction.AddIndependent(Put(commit.Program, run, retention));
+            if (run.Key % PruneInterval == 0 && run.Cause.Trigger != "Event")
+                Prune(transaction, instance);
+        }
+        // A termination or a restore ends calls without running them, and may not even load their program.
+        bool mayHaveOpenRuns = commit.Kind != CommitKind.Create || commit.Runs.Any(run => run.EndedAt is null);
+        if (!commit.DeletesPendingCalls && !(pending.HasEnded && mayHaveOpenRuns))
+            return;
+        DateTimeOffset now = commit.State?.EndedAt ?? commit.SettledAt;
+        string reason = pending.HasEnded ? "Its instance has ended." : "Its instance was restored to an earlier point.";
+        transaction.Add(
+            $"""
+            UPDATE {ByInstance} SET status = 'cancelled', ended_at = {now}, outcome = {reason:encoded},
+                expires_at = CASE WHEN event IS NULL THEN {After(now, retention)} END
+            WHERE {Owned.By(instance)} AND ended_at IS NULL
+            """
+        );
+    }
+
+    /// <summary>Follows a dismissal. A failure that has happened since then keeps them all as they are.</summary>
+    public static void Dismiss(SqlTransaction transaction, long instance) =>
+        transaction.Add(
+            $"""
+            UPDATE {ByInstance} SET status = 'dismissed'
+            WHERE {Owned.By(instance)} AND status = 'failed' AND EXISTS (
+                SELECT 1 FROM iridium_program WHERE instance = {instance} AND dismissed_failures >= unobserved_failures)
+            """
+        );
+
+    /// <summary>Finishes the runs of deleted programs' events, and keeps them from being purged with those.</summary>
+    public static void Detach(SqlTransaction transaction, long tenant, long[] instances) =>
+        transaction.Add(
+            $"""
+            UPDATE {ByInstance} SET instance = NULL, {Closed(InstanceDeleted, Db.Now)}
+            WHERE tenant = {Db.Hidden(
+                tenant
+            )} AND instance IN {instances} AND instance IS NOT NULL AND event IS NOT NULL
+            """
+        );
+
+    /// <summary>Finishes the runs of programs that have been ended without running.</summary>
+    public static void Close(
+        SqlTransaction transaction,
+        long tenant,
+        long[] instances,
+        string reason,
+        DateTimeOffset now
+    ) =>
+        transaction.Add(
+            $"""
+            UPDATE {ByInstance} SET {Closed(reason, $"{now}")}
+            WHERE tenant = {Db.Hidden(tenant)} AND instance IN {instances} AND instance IS NOT NULL
+                AND (ended_at IS NULL OR status = 'failed')
+            """
+        );
+
+    public static void DeleteOfEvents(SqlTransaction transaction, long tenant, long[] events) =>
+        transaction.Add($"DELETE FROM iridium_run WHERE tenant = {Db.Hidden(tenant)} AND event IN {events}");
+
+    /// <summary>Selects a tenant's finished runs of calls and timers, the oldest first.</summary>
+    public static SqlText OldestOfCalls(long tenant) =>
+        $"""
+            FROM iridium_run {Db.Index("iridium_run_event")}
+            WHERE tenant = {tenant} AND event IS NULL AND ended_at IS NOT NULL ORDER BY event, number
+            """;
+
+    /// <summary>Returns when something expires; null if it has not ended, or is kept for ever.</summary>
+    public static DateTimeOffset? After(DateTimeOffset? end, TimeSpan retention) =>
+        DateTimeOffset.MaxValue - end > retention ? end + retention : null;
+
+    /// <param name="successor">The key of the call that has been sent in its place.</param>
+    public Task MarkRetriedAsync(ProgramRecord program, long key, long successor) =>
+        database.WriteAsync("dismiss", transaction =>
+            ValueTask.FromResult(Retry(transaction, program, key, successor))
+        );
+
+    /// <summary>Returns the key of the failed run that has a program's oldest event; null if there is none.</summary>
+    public Task<long?> FindOldestFailedAsync(long instance) =>
+        database.FindAsync<long?>(
+            $"""
+            SELECT key FROM {ByInstance} WHERE {Owned.By(instance)} AND status = 'failed' AND +event IS NOT NULL
+            ORDER BY +event, number LIMIT 1
+            """
+        );
+
+    /// <summary>Returns a deployment's runs for a run's event, unless they were skipped or replaced.</summary>
+    public Task<IReadOnlyList<RunCause>> ListOfSameEventAsync(ProgramRecord program, long key) =>
+        database.QueryAsync(
+            $"""
+            SELECT cause FROM iridium_run {Db.Index("iridium_run_event")}
+            WHERE tenant = {TenantTable.IdOf(program.Id.Tenant)}
+                AND event = (SELECT event FROM iridium_run WHERE {IsOfCall(program, key)} AND retry = 0)
+                AND {Db.Unindexed("deployment")} = {program.Origin.Deployment} AND status NOT IN ('skipped', 'retried')
+            """,
+            row => RunCause.Parser.ParseFrom(row.Bytes("cause"))
+        );
+
+    /// <summary>Returns whether a run has been replaced. After a redelivery or a restore, no replay shows it.</summary>
+    public Task<bool> WasRedeliveredAsync(ProgramRecord program, long key) =>
+        database.FindAsync<bool>(
+            $"SELECT status = 'retried' FROM iridium_run WHERE {IsOfCall(program, key)} ORDER BY retry LIMIT 1"
+        );
+
+    public Task<IReadOnlyList<ListedRun>> ListAsync(string tenant, RunSelection query)
+    {
+        bool isOfEvents = query.Events is not null || query.EventNumbers is not null;
+        bool isInOrder = query.Program is null && !isOfEvents;
+        // Most runs succeed, so the indexes of statuses leave those out.
+        bool isByStatus = isInOrder && query.Status is not (null or RunStatus.Succeeded);
+        SqlText index =
+            isOfEvents ? Db.Index("iridium_run_event")
+            : isByStatus ? IndexOfStatuses(query.Deployment)
+            : SqlText.If(query.OmitsEvents, Db.Index("iridium_run_instance"));
+        SqlText number = SqlText.If(isInOrder, $"r.number", $"+r.number");
+        SqlText ofEvents = $"AND r.event IN (SELECT e.number {EventQueries.Logged(tenant, query.Events ?? new())})";
+        SqlText ofProgram = SqlText.If(query.Program is not null, $"AND r.program = {query.Program}");
+        SqlText ofInstance = $"""
+            AND +r.event IS NULL AND r.instance IS NOT NULL AND r.instance = (SELECT instance FROM iridium_program
+                WHERE tenant = {TenantTable.IdOf(tenant)} AND name = {query.Program})
+            """;
+        // The runs of a deleted program's calls are hidden until they are purged.
+        return database.QueryAsync(
+            $"""
+            SELECT {Columns} FROM iridium_run r {index}
+            WHERE r.tenant = {TenantTable.IdOf(tenant)} AND {number} <= {query.From ?? long.MaxValue}
+                AND (r.event IS NOT NULL
+                    OR (SELECT {CatalogTable.IsVisible} FROM iridium_program p WHERE p.instance = r.instance))
+                {SqlText.If(query.OmitsEvents, ofInstance, ofProgram)}
+                {SqlText.If(query.Deployment is not null, $"AND r.deployment = {query.Deployment}")}
+                {SqlText.If(query.Status is not null, $"AND r.status = {query.Status}")}
+                {SqlText.If(query.Events is not null, ofEvents)}
+                {SqlText.If(query.EventNumbers is not null, $"AND r.event IN {query.EventNumbers ?? []}")}
+                {SqlText.If(isByStatus, $"AND r.status <> 'succeeded'")}
+                {SqlText.If(query.HasFailed, $"AND r.status IN ('failed', 'retried', 'dismissed')")}
+            ORDER BY {number} DESC LIMIT {query.Limit}
+            """,
+            row => new ListedRun(row.Long("number"), row.Text("program"), Read(row)) { Event = row.LongOrNull("event") }
+        );
+    }
+
+    /// <summary>Counts each deployment's queued, waiting and failed runs, among the latest of each status.</summary>
+    /// <remarks>A failed call whose caller has seen the error needs no repair, and is not counted.</remarks>
+    public Task<IReadOnlyList<OpenRuns>> CountOpenAsync(string tenant)
+    {
+        return database.QueryAsync(
+            $"""
+            SELECT deployment, status, COUNT(*) AS runs FROM (
+                {Latest(RunStatus.Queued)} UNION ALL {Latest(RunStatus.Waiting)} UNION ALL {Latest(RunStatus.Failed)}
+            ) o WHERE status <> 'failed' OR event IS NOT NULL OR EXISTS (SELECT 1 FROM iridium_program p
+                WHERE p.instance = o.instance AND p.unobserved_failures > p.dismissed_failures)
+            GROUP BY deployment, status
+            """,
+            row => new OpenRuns(row.Text("deployment"), row.Named<RunStatus>("status"), row.Long("runs"))
+        );
+
+        SqlText Latest(RunStatus status) =>
+            $"""
+                SELECT * FROM (SELECT deployment, status, event, instance
+                  FROM iridium_run r {Db.Index("iridium_run_status")}
+                    WHERE tenant = {TenantTable.IdOf(tenant)} AND status = {status} AND status <> 'succeeded'
+                        ORDER BY number DESC LIMIT {MaxCounted:literal}) latest
+                """;
+    }
+
+    public Task<long> CountUnfinishedAsync(string tenant, string deployment) =>
+        database.FindAsync<long>(
+            $"""
+            SELECT COUNT(*) FROM iridium_run r {IndexOfStatuses(deployment)}
+            WHERE tenant = {TenantTable.IdOf(tenant)} AND status IN ('queued', 'running', 'waiting')
+                AND status <> 'succeeded' AND deployment = {deployment}
+            """
+        );
+
+    /// <summary>Chooses the index of a query by status. The query must exclude succeeded runs.</summary>
+    /// <param name="deployment">The deployment that the query selects; null for all of the tenant.</param>
+    public static SqlText IndexOfStatuses(string? deployment) =>
+        deployment is null ? Db.Index("iridium_run_status") : Db.Index("iridium_run_deployment_status");
+
+    /// <summary>Returns the assignments that cancel an unfinished run, and dismiss a failed one.</summary>
+    private static SqlText Closed(string reason, SqlText now) =>
+        $"""
+            ended_at = COALESCE(ended_at, {now}),
+                status = CASE WHEN ended_at IS NULL THEN 'cancelled' WHEN status = 'failed' THEN 'dismissed'
+                    ELSE status END,
+                outcome = CASE WHEN ended_at IS NULL THEN {reason:encoded} ELSE outcome END
+            """;
+
+    private static SqlText IsOfCall(ProgramRecord program, long key) =>
+        $"tenant = {TenantTable.IdOf(program.Id.Tenant)} AND program = {program.Id.Name} AND key = {key}";
+
+    /// <summary>Records that an event has left the inbox, although its handler has not started with that.</summary>
+    /// <param name="isNew">False if the program has had it before. The row is then from an import.</param>
+    private static SqlText Accept(ProgramRecord program, long key, bool isNew)
+    {
+        SqlText change = SqlText.If(
+            isNew,
+            $"status = 'waiting', instance = {program.Instance}",
+            $"status = 'skipped', ended_at = started_at, outcome = {HandledBefore:encoded}"
+        );
+        return $"UPDATE iridium_run SET {change} WHERE {IsOfCall(program, key)} AND retry = 0 AND status = 'queued'";
+    }
+
+    /// <summary>Makes room for the run that continues a call, and gives that run the call's event.</summary>
+    private static SqlStatement Retry(
+        SqlTransaction transaction,
+        ProgramRecord program,
+        long key,
+        long successor,
+        string? handler = null
+    )
+    {
+        SqlText isOfCall = IsOfCall(program, key);
+        transaction.Add(
+            $"""
+            UPDATE iridium_run SET status = 'retried', retry = (SELECT MAX(retry) + 1 FROM iridium_run WHERE {isOfCall})
+            WHERE {isOfCall} AND retry = 0 AND ended_at IS NOT NULL
+            """
+        );
+        return transaction.Add(
+            $"""
+            INSERT INTO iridium_run
+                (tenant, deployment, program, key, status, instance, event, handler, started_at, output_start, cause)
+            SELECT tenant, deployment, program, {successor}, 'waiting', {program.Instance}, event,
+                COALESCE({handler}, handler), ended_at, COALESCE(output_end, 0), cause
+            FROM iridium_run WHERE {isOfCall} AND retry > 0 AND event IS NOT NULL ORDER BY retry DESC LIMIT 1
+            ON CONFLICT (tenant, program, key, retry)
+            DO UPDATE SET event = excluded.event, handler = excluded.handler, expires_at = NULL
+            """
+        );
+    }
+
+    private static void Prune(SqlTransaction transaction, long instance)
+    {
+        SqlText calls = $"FROM {ByInstance} WHERE {Owned.By(instance)} AND +event IS NULL";
+        transaction.Add(
+            $"""
+            DELETE {calls} AND ended_at IS NOT NULL
+                AND +number <= (SELECT number {calls} ORDER BY +number DESC LIMIT 1 OFFSET {MaxPerProgram:literal})
+            """
+        );
+    }
+
+    /// <remarks>A task no longer has its arguments, so only the report of a run's start sets its cause.</remarks>
+    private static SqlText Put(ProgramRecord program, ProgramRun run, TimeSpan retention)
+    {
+        SqlText isStart = $"(r.status = 'queued' OR {run.Cause.EventType.Length > 0} AND r.outcome IS NULL)";
+        return $"""
+            INSERT INTO iridium_run AS r (tenant, deployment, program, key, instance, started_at, output_start, cause,
+                status, ended_at, expires_at, output_end, outcome, traceback)
+            VALUES ({TenantTable.IdOf(program.Id.Tenant)}, {program.Origin.Deployment}, {program.Id.Name}, {run.Key},
+                {program.Instance}, {run.StartedAt}, {run.OutputStart}, {run.Cause.ToByteArray()}, {run.Status},
+                {run.EndedAt}, {After(run.EndedAt, retention)}, {run.OutputEnd}, {run.Outcome:encoded},
+                {run.Traceback:encoded})
+            ON CONFLICT (tenant, program, key, retry) DO UPDATE SET status = excluded.status,
+                ended_at = excluded.ended_at, output_end = excluded.output_end, outcome = excluded.outcome,
+                traceback = excluded.traceback, expires_at = CASE WHEN r.event IS NULL THEN excluded.expires_at END,
+                instance = CASE WHEN r.event IS NULL OR excluded.status <> 'succeeded' THEN excluded.instance END,
+                started_at = CASE WHEN {isStart} THEN excluded.started_at ELSE r.started_at END,
+                output_start = CASE WHEN {isStart} THEN excluded.output_start ELSE r.output_start END,
+                cause = CASE WHEN {isStart} THEN excluded.cause ELSE r.cause END
+            """;
+    }
+
+    public static ProgramRun Read(SqlRow row) =>
+        new(
+            row.Long("key"),
+            RunCause.Parser.ParseFrom(row.Bytes("cause")),
+            row.Time("started_at"),
+            row.Long("output_start")
+        )
+        {
+            Status = row.Named<RunStatus>("status"),
+            EndedAt = row.TimeOrNull("ended_at"),
+            OutputEnd = row.LongOrNull("output_end"),
+            Outcome = row.DecodedOrNull("outcome") ?? "",
+            Traceback = row.DecodedOrNull("traceback") ?? "",
+        };
+}

@@ -1,4 +1,0 @@
-namespace Iridium.Actors.Routing;
-
-/// <summary>A request and the address for its reply.</summary>
-internal sealed record Requester(Request Request, object Address);

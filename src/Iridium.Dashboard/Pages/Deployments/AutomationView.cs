@@ -1,0 +1,238 @@
+using System.Globalization;
+using Iridium.Actors.Features.Runs;
+using static Iridium.Dashboard.Pages.Parts;
+
+namespace Iridium.Dashboard.Pages;
+
+/// <summary>The card of an automation: its switch, what starts it, how it last ran, and what needs attention.</summary>
+internal sealed record AutomationView(
+    Visit Visit,
+    IReadOnlyList<OpenRuns> Open,
+    IReadOnlyList<JobDescription> Jobs,
+    IReadOnlyList<Recipe> Recipes
+)
+{
+    public static async Task<AutomationView> ReadAsync(Visit visit) =>
+        new(
+            visit,
+            await visit.Client.Runs.CountOpenAsync(visit.Cancellation),
+            await visit.Client.Jobs.ListAsync(visit.Cancellation),
+            await visit.Client.ListRecipesAsync(visit.Cancellation)
+        );
+
+    /// <summary>Returns what every page of the console calls an automation: its recipe's title, or its name.</summary>
+    public static string TitleOf(Deployment automation, IEnumerable<Recipe> recipes) =>
+        recipes.FirstOrDefault(one => one.Name == automation.Recipe)?.Title ?? automation.Name;
+
+    /// <inheritdoc cref="TitleOf(Deployment, IEnumerable{Recipe})"/>
+    public static async Task<string> ReadTitleAsync(Visit visit, string name)
+    {
+        IReadOnlyList<Recipe> recipes = await visit.Client.ListRecipesAsync(visit.Cancellation);
+        if (recipes.All(recipe => recipe.Name != name))
+            return name;
+        Deployment? automation = await visit.Client.GetDeploymentAsync(name, visit.Cancellation);
+        return automation is null ? name : TitleOf(automation, recipes);
+    }
+
+    public string TitleOf(Deployment automation) => TitleOf(automation, Recipes);
+
+    /// <param name="isListed">Whether it is one of many, and links to its own page.</param>
+    public async Task<Html> RenderAsync(Deployment automation, bool isListed)
+    {
+        string name = automation.Name;
+        ListedRun? last = await FindLatestAsync(name, status: null);
+        string page = Visit.Link("automation", ("name", name));
+        Html heading = isListed ? Anchor(page, TitleOf(automation)) : $"{StateOf(automation.State)}";
+        Html state = When(
+            isListed && automation.State != DeploymentState.Active,
+            Badge(StateOf(automation.State), automation.State == DeploymentState.Paused ? "warn" : "")
+        );
+        Html lastRun = last is null
+            ? Muted("Never")
+            : $"""
+                <a href="{RunView.LinkTo(Visit, last)}">{Status(last.Run.Status)}</a>
+                  {Time(last.Run.StartedAt)}
+                """;
+        Html facts = $"""
+            {Fact("Runs", Triggers(automation.Triggers))}{Fact("Last run", lastRun)}
+            {Fact("Next run", NextRun(automation))}
+            {Waiting(name)}
+            """;
+        bool hasSettings = isListed && !automation.Settings.IsEmpty;
+        Html settings = When(hasSettings, $"""<div class="chips">{SettingsForm.Summary(automation.Settings)}</div>""");
+        Html origin = When(automation.Recipe is not null, Badge("Recipe", ""));
+        string? about = isListed ? null : RecipeOf(automation)?.Description;
+        string edit = Visit.Can(IridiumRoles.Deploy) ? "Edit the code" : "View the code";
+        return $"""
+            <section class="card automation" data-path="{name}" aria-label="{TitleOf(automation)}">
+              <header>{SwitchActions.Render(Visit, automation, TitleOf(automation))}
+                <h2>{heading} {state} {origin}</h2><div class="row">
+                {(hasSettings ? LinkButton(page, "Settings", "small") : None)}
+                {When(!isListed && automation.Recipe is null, RecipeButton(automation, "Use the recipe…"))}
+                {LinkButton(Visit.Link("activity", ("automation", name)), "Activity", "small")}
+                {When(Visit.SeesCluster, LinkButton(Visit.Link("deployment", ("name", name)), "Details", "small"))}
+                {LinkButton(Visit.Link("editor", ("name", name)), edit, "small")}</div></header>
+              {When(about is [_, ..], $"<p>{about}</p>")}<dl class="facts">{facts}</dl><div>{settings}</div>
+              <div class="problems">{await FailuresAsync(automation)}{RunningJobs(name)}
+                {Lag(automation)}{Warnings(automation)}</div>
+            </section>
+            """;
+    }
+
+    private static string StateOf(DeploymentState state) =>
+        state switch
+        {
+            DeploymentState.Active => "On",
+            DeploymentState.Paused => "Paused",
+            _ => "Off",
+        };
+
+    public static Html Triggers(IEnumerable<DeploymentTrigger> triggers)
+    {
+        IEnumerable<DeploymentTrigger> distinct = triggers.Select(one => one with { Handler = "" }).Distinct();
+        Html all = Each(distinct, one => $"<div>{Describe(one)}</div>");
+        return all.IsEmpty ? Muted("Only when it is called") : all;
+    }
+
+    private static Html Describe(DeploymentTrigger trigger) =>
+        trigger switch
+        {
+            { EventType: "*" } => $"On every event",
+            { EventType: EventNames.Failing } => $"When an automation starts to fail",
+            { EventType: EventNames.Recovered } => $"When an automation has no failed runs left",
+            { EventType: EventNames.NearlyFull } => $"When your storage is nearly full",
+            { EventType: { } type } => $"On {RunView.TypeOf(type)}",
+            { Every: { } interval } => $"Every {Duration(interval)}",
+            _ => $"{DescribeCron(trigger.Cron!)} {Muted(trigger.TimeZone)}",
+        };
+
+    /// <summary>Says a daily or weekly time in words, and shows any other expression as it is.</summary>
+    private static Html DescribeCron(string cron)
+    {
+        Html literal = $"On the schedule <code>{cron}</code>";
+        if (cron.Split(' ') is not [var minutes, var hours, "*", "*", var days])
+            return literal;
+        string? when = days switch
+        {
+            "*" => "Every day",
+            "1-5" => "Monday to Friday",
+            [>= '0' and <= '7' and var day] => $"Every {(DayOfWeek)((day - '0') % 7)}",
+            _ => null,
+        };
+        bool isTime = TimeOnly.TryParseExact(
+            $"{hours}:{minutes}",
+            "H:m",
+            CultureInfo.InvariantCulture,
+            DateTimeStyles.None,
+            out TimeOnly time
+        );
+        return when is not null && isTime ? $"{when} at {time:HH:mm}" : literal;
+    }
+
+    private static Html NextRun(Deployment automation) =>
+        automation switch
+        {
+            { State: DeploymentState.Paused } => Muted("When it is resumed"),
+            { State: DeploymentState.Disabled } => Muted("None while it is off"),
+            _ when automation.IsOverdue(DateTimeOffset.UtcNow) => Muted(
+                "Overdue. It waits while your account is suspended, or is at its limit of storage or computing time."
+            ),
+            { NextOccurrence: { } next } => $"{Period.Clock(next)} ({Time(next)})",
+            { Triggers.IsEmpty: true } => Muted("At the next call"),
+            _ => Muted("At the next event"),
+        };
+
+    private Recipe? RecipeOf(Deployment automation) => Recipes.FirstOrDefault(one => one.Name == automation.Recipe);
+
+    private async Task<ListedRun?> FindLatestAsync(string name, RunStatus? status) =>
+        (
+            await Visit.Client.Runs.ListAsync(new RunSelection(1, name, Status: status), Visit.Cancellation)
+        ).FirstOrDefault();
+
+    /// <returns>Null if there is none.</returns>
+    public string? CountOf(string name, RunStatus status)
+    {
+        long count = Open.FirstOrDefault(one => one.Deployment == name && one.Status == status)?.Count ?? 0;
+        return count == 0 ? null : $"{(IsPartial(status) ? "At least " : "")}{Count(count, "run")}";
+    }
+
+    private bool IsPartial(RunStatus status) =>
+        Open.Where(one => one.Status == status).Sum(one => one.Count) >= RunTable.MaxCounted;
+
+    private Html Waiting(string name) => Each([RunStatus.Waiting, RunStatus.Queued], status =>
+        {
+            string link = Visit.Link("activity", ("automation", name), ("status", status));
+            return CountOf(name, status) is { } count ? Fact($"{status}", Anchor(link, count)) : None;
+        });
+
+    private async Task<Html> FailuresAsync(Deployment automation)
+    {
+        string name = automation.Name;
+        // The newer failures of another automation can fill the count, and must not make this one look healthy.
+        string? count = CountOf(name, RunStatus.Failed) ?? (IsPartial(RunStatus.Failed) ? "At least 1 run" : null);
+        if (count is null || await FindLatestAsync(name, RunStatus.Failed) is not { } latest)
+            return None;
+        string list = Visit.Link("activity", ("automation", name), ("status", RunStatus.Failed));
+        bool isOlder = automation.Version > 1 && automation.DeployedAt > latest.Run.EndedAt;
+        return $"""
+            <div class="notice bad row failures"><div class="grow"><strong>{count} failed</strong>
+              {Muted(isOlder ? $"before version {automation.Version} was deployed" : null)}
+              <div class="clip">{Visit.Wording.Of(latest.Run.Outcome)}</div></div>
+              {LinkButton(list, "Show", "small")}{RunView.DebugButton(Visit, latest)}
+              {await RepairActions.RenderButtonsAsync(Visit, name)}</div>
+            """;
+    }
+
+    private Html RunningJobs(string name) =>
+        Each(
+            Jobs.Where(job =>
+                job.Deployment == name
+                && job is { Status: JobStatus.Running, Action: JobAction.Retry or JobAction.Redeliver }
+            ),
+            job =>
+                $"""
+                    <div class="notice info">
+                      <meter value="{job.Processed}" max="{Math.Max(1, job.Total)}" aria-label="Progress"></meter>
+                      {(job.Action == JobAction.Retry ? "Retrying failed runs" : "Delivering missed events")}:
+                      {job.Processed:N0} of {job.Total:N0}</div>
+                    """
+        );
+
+    private Html RecipeButton(Deployment automation, string text) =>
+        When(
+            Visit.Can(IridiumRoles.Deploy) && Recipes.Any(recipe => recipe.Name == automation.Name),
+            LinkButton(Visit.Link("recipe", ("name", automation.Name)), text, "small")
+        );
+
+    private Html Lag(Deployment automation)
+    {
+        if (automation.RecipeProblem is not { } problem)
+            return None;
+        string reason = SettingsForm.WithLabels(Visit.Wording.OfService(problem), automation.Settings);
+        return Notice(
+            $"""
+            <div class="grow"><strong>This recipe is not up to date</strong><div>{reason}</div></div>
+              {RecipeButton(automation, "Update…")}
+            """,
+            "warn row"
+        );
+    }
+
+    private Html Warnings(Deployment automation) => Each(automation.Warnings, warning =>
+        {
+            string line = Visit.Link(
+                "editor",
+                ("name", automation.Name),
+                ("file", warning.File),
+                ("line", warning.Line)
+            );
+            string hint = warning.Hint is null ? "" : $"; {warning.Hint}";
+            return Notice(
+                $"""
+                <strong>Warning</strong> in <a href="{line}">line {warning.Line}</a>:
+                  {Visit.Wording.OfService(warning.Message + hint)}
+                """,
+                "warn"
+            );
+        });
+}

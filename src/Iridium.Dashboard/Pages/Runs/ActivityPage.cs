@@ -1,0 +1,443 @@
+using System.Text;
+using System.Text.Json;
+using Iridium.Actors.Features.Runs;
+using Iridium.Palladium.Errors;
+using static Iridium.Dashboard.Pages.Parts;
+
+namespace Iridium.Dashboard.Pages;
+
+/// <summary>What has happened: the latest events or runs, or the timeline of one subject.</summary>
+/// <remarks>
+/// Each query follows an index and has a limit. What needs the tenant's worker is loaded by the script afterward.
+/// </remarks>
+internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IReadOnlyList<Recipe> recipes)
+{
+    /// <summary>The automations that the filter offers, and that can explain why an event has no run.</summary>
+    private const int MaxAutomations = 200;
+
+    /// <summary>The runs that a page of events shows together.</summary>
+    private const int MaxRuns = 500;
+
+    /// <summary>The forms of recent subjects that are tried when a search has found nothing.</summary>
+    private const int MaxGuesses = 5;
+
+    private const int MaxDataLength = 20_000;
+
+    /// <summary>The statuses that the filter offers.</summary>
+    private RunStatus?[] Statuses =>
+        visit.SeesCluster
+            ? [null, .. Enum.GetValues<RunStatus>()]
+            : [null, RunStatus.Failed, RunStatus.Waiting, RunStatus.Queued];
+
+    /// <summary>Whether the list is limited to one automation or program.</summary>
+    private bool IsScoped => (visit.Text("automation") ?? visit.Text("program")) is not null;
+
+    /// <summary>Whether an operator has asked for the tenant's calls and timers too.</summary>
+    private bool ListsAllRuns => visit.Text("show") == "runs";
+
+    public static async Task<Html> RenderAsync(Visit visit)
+    {
+        // The page shows neither of these, which would be most of what it holds.
+        List<Deployment> automations = await visit
+            .Client.ListDeploymentsAsync(visit.Cancellation)
+            .Take(MaxAutomations)
+            .Select(one => one with { Settings = [], Warnings = [] })
+            .ToListAsync(visit.Cancellation);
+        IReadOnlyList<Recipe> recipes = await visit.Client.ListRecipesAsync(visit.Cancellation);
+        return await new ActivityPage(visit, automations, recipes).RenderAsync();
+    }
+
+    public static async Task<Html> RenderDataAsync(Visit visit)
+    {
+        JsonElement? data = await visit.Client.Events.ReadDataAsync(visit.Number("number") ?? 0, visit.Cancellation);
+        string text = data is { } json
+            ? Excerpt.Of(ProgramActions.Indent(json), MaxDataLength)
+            : "It has no data that can be shown.";
+        return $"""<li><pre tabindex="0">{text}</pre></li>""";
+    }
+
+    private async Task<Html> RenderAsync()
+    {
+        string? subject = visit.Text("subject")?.Trim() is [_, ..] typed ? typed : null;
+        RunStatus? status = Array.Find(Statuses, one => $"{one}" == visit.Text("status"));
+        if (status is null && visit.Text("status") is not null)
+            throw new BadHttpRequestException($"'status' must be one of {string.Join(", ", Statuses[1..])}.");
+        bool isTimeline = (subject ?? visit.Text("event") ?? visit.Text("run")) is not null;
+        Html body =
+            isTimeline ? await TimelineAsync(subject)
+            : status == RunStatus.Queued ? await WaitingEventsAsync()
+            : status is null && !IsScoped && !ListsAllRuns ? await LatestEventsAsync()
+            : await LatestRunsAsync(status);
+        string? name = isTimeline
+            ? Invisible.Escape(subject ?? (visit.Text("run") is null ? "One event" : "One run"))
+            : null;
+        Html heading = name is null ? (Html)$"Activity" : Breadcrumb(visit, "activity", "Activity", name);
+        Html content = $"""
+            {TitleBar(heading, None, Search(subject))}{Outcome}
+            <div>{(isTimeline ? None : await FiltersAsync(status))}</div>
+            <div>{body}</div>
+            """;
+        return Layout.Render(visit, name ?? "Activity", "activity", content, isLive: true);
+    }
+
+    private string TitleOf(string name) =>
+        automations.Find(one => one.Name == name) is { } found ? AutomationView.TitleOf(found, recipes) : name;
+
+    /// <summary>Names an event. The subject of a report of health is the automation that it is about.</summary>
+    private Html HeadlineOf(LoggedEvent logged)
+    {
+        string subject = logged.Subject ?? "";
+        return RunView.HeadlineOf(logged.Type, EventNames.IsSystem(logged.Type) ? TitleOf(subject) : subject);
+    }
+
+    private Html Tenant =>
+        When(
+            visit.Caller.Tenant != ProgramId.DefaultTenant,
+            $"""<input type="hidden" name="tenant" value="{visit.Caller.Tenant}">"""
+        );
+
+    private Html Search(string? subject) =>
+        $"""
+            <form class="joined search" action="activity" role="search">
+              <input type="search" name="subject" value="{subject}"
+              placeholder="What happened to…" aria-label="The subject or the id of an event"
+                autocomplete="off" required>{Tenant}<button>Find</button></form>
+            """;
+
+    private async Task<Html> FiltersAsync(RunStatus? chosen)
+    {
+        string? automation = visit.Text("automation");
+        Html options = Each(automations, one =>
+            $"""<option value="{one.Name}" {When(one.Name == automation, $"selected")}>{TitleOf(one.Name)}</option>"""
+        );
+        Html chips = Each(Statuses, status =>
+            status is null && visit.SeesCluster && !IsScoped
+                ? $"{Chip("Events", null, null)}{Chip("All runs", null, "runs")}"
+                : Chip(status?.ToString() ?? "All", status, null)
+        );
+        Html actions = chosen switch
+        {
+            RunStatus.Failed when automation is not null => await RepairActions.RenderButtonsAsync(visit, automation),
+            RunStatus.Queued => WaitingEvents.RenderDiscardButton(visit),
+            _ => None,
+        };
+        return $"""
+            <div>{await DecisionsAsync()}</div>
+            <div class="row totals"><form action="activity" data-filter>
+              <select name="automation" aria-label="Automation">
+              <option value="">All automations</option>{options}</select>
+              <input type="hidden" name="status" value="{chosen}">{Tenant}</form>
+              <div class="chips">{ScopeChip(visit)}{chips}</div><div class="row end grow">{actions}</div></div>
+            """;
+
+        Html Chip(string text, RunStatus? status, string? show) =>
+            $"""
+                <a class="chip" href="{visit.LinkWith(("status", status), ("show", show))}"
+                  aria-current="{status == chosen && show == visit.Text("show")}">{text}</a>
+                """;
+    }
+
+    /// <summary>Points to the calls that wait for this user's decision.</summary>
+    private async Task<Html> DecisionsAsync()
+    {
+        bool canDecide = visit.Can(IridiumRoles.Approve) && visit.Site.Has("pending");
+        bool isAwaited =
+            canDecide
+            && await visit
+                .Client.PendingCalls.ListAsync(new PendingCallQuery(), visit.Cancellation)
+                .AnyAsync(visit.Cancellation);
+        Html review = LinkButton(visit.Link("pending"), "Review", "small");
+        return When(
+            isAwaited,
+            Notice($"""<span class="grow">Some runs wait for a decision.</span>{review}""", "warn row")
+        );
+    }
+
+    private Task<List<LoggedEvent>> ReadEventsAsync(EventQuery query, int count) =>
+        visit
+            .Client.ListEventsAsync(query with { NewestFirst = true, OmitsData = true }, visit.Cancellation)
+            .Take(count)
+            .ToListAsync(visit.Cancellation)
+            .AsTask();
+
+    private async Task<ILookup<long?, ListedRun>> ReadRunsAsync(IEnumerable<LoggedEvent> events)
+    {
+        var query = new RunSelection(MaxRuns) { EventNumbers = [.. events.Select(one => one.Number)] };
+        ListedRun[] runs = query.EventNumbers is [] ? [] : await visit.Client.Runs.ListAsync(query, visit.Cancellation);
+        return runs.OrderBy(run => run.Number).ToLookup(run => run.Event);
+    }
+
+    private async Task<Html> LatestEventsAsync()
+    {
+        List<LoggedEvent> events = await ReadEventsAsync(
+            new EventQuery { After = visit.Number("after") ?? 0 },
+            ShortPageSize + 1
+        );
+        ILookup<long?, ListedRun> runs = await ReadRunsAsync(events);
+        Html rows = Each(events.Take(ShortPageSize), one =>
+        {
+            string link = visit.Link("activity", one.Subject is null ? ("event", one.Id) : ("subject", one.Subject));
+            Html silence = Each(ExplainSilence(one, runs[one.Number]), why =>
+                $"""<div class="muted clip">{why.Text}</div>"""
+            );
+            return Row(one.Number, link, HeadlineOf(one), $"{Each(runs[one.Number], Brief)}{silence}", one.PublishedAt);
+        });
+        return List(
+            rows,
+            $"Nothing has happened yet. Each event appears here, with what your automations did.",
+            "after",
+            events.Count > ShortPageSize ? events[^2].Number : null
+        );
+    }
+
+    private async Task<Html> WaitingEventsAsync()
+    {
+        List<LoggedEvent> events = await WaitingEvents
+            .ListAsync(visit, visit.Number("after") ?? 0)
+            .Take(ShortPageSize + 1)
+            .ToListAsync(visit.Cancellation);
+        Html rows = Each(events.Take(ShortPageSize), one =>
+        {
+            string automation = one.Program!.Split('/')[0];
+            Html outcome = $"""
+                <div>{Status(RunStatus.Queued)} {TitleOf(automation)}
+                  <span class="muted">because {ObstacleOf(one, automation, one.Program)}</span></div>
+                """;
+            return Row(
+                one.Number,
+                visit.Link("activity", ("event", one.Id)),
+                HeadlineOf(one),
+                outcome,
+                one.PublishedAt
+            );
+        });
+        return List(
+            rows,
+            $"There are no queued runs.",
+            "after",
+            events.Count > ShortPageSize ? events[^2].Number : null
+        );
+    }
+
+    private async Task<Html> LatestRunsAsync(RunStatus? status)
+    {
+        string? program = visit.Text("program");
+        var query = new RunSelection(ShortPageSize + 1, visit.Text("automation"), program, status)
+        {
+            From = visit.Number("from"),
+        };
+        ListedRun[] runs = await visit.Client.Runs.ListAsync(query, visit.Cancellation);
+        Html rows = Each(runs.Take(ShortPageSize), run =>
+        {
+            // All runs of a subject's program would lead to the same timeline.
+            string link = program is null ? RunView.LinkTo(visit, run) : visit.Link("activity", ("run", run.Number));
+            return Row(run.Number, link, RunView.CauseOf(run), Brief(run), run.Run.StartedAt);
+        });
+        return List(
+            rows,
+            $"There are no {status?.ToString().ToLowerInvariant()} runs.",
+            "from",
+            runs.Length > ShortPageSize ? runs[^1].Number : null
+        );
+    }
+
+    private Html List(Html rows, Html empty, string parameter, long? next)
+    {
+        Html list = rows.IsEmpty ? Empty(empty) : $"""<ul class="list">{rows}</ul>""";
+        return $"""<section class="card" id="latest">{list}</section>{Pager(visit, parameter, next)}""";
+    }
+
+    private static Html Row(long number, string link, Html title, Html outcome, DateTimeOffset time) =>
+        $"""
+            <li data-path="{number}"><a href="{link}"><span class="what">{title}</span>
+              <div class="grow">{outcome}</div>{Time(time)}</a></li>
+            """;
+
+    private Html Brief(ListedRun run) =>
+        $"""
+            <div class="clip">{Status(run.Run.Status)} {TitleOf(run.Deployment)}
+              <span class="muted">{RunView.SummaryOf(visit, run)}</span></div>
+            """;
+
+    private async Task<Html> TimelineAsync(string? subject)
+    {
+        if (visit.Number("run") is { } number)
+        {
+            ListedRun run = await visit.Client.Runs.FindAsync(number, visit.Cancellation)
+                ?? throw Visit.NotFound("This run is no longer kept.");
+            return $"""<ol class="story">{Entry(run)}</ol>""";
+        }
+        var query = new EventQuery
+        {
+            Subject = subject,
+            Id = visit.Text("event"),
+            After = visit.Number("after") ?? 0,
+        };
+        List<LoggedEvent> found = await ReadEventsAsync(query, ShortPageSize + 1);
+        if (found.Count == 0 && subject is not null)
+            found = await ReadEventsAsync(new EventQuery { Id = subject }, ShortPageSize);
+        if (found.Count == 0)
+            return await NothingFoundAsync(subject);
+        LoggedEvent[] events = [.. found.Take(ShortPageSize)];
+        ILookup<long?, ListedRun> runs = await ReadRunsAsync(events);
+        List<(DateTimeOffset Time, Html Entry)> entries =
+        [
+            .. Enumerable.Reverse(events).Select(one => (one.PublishedAt, Entry(one, runs[one.Number], IsOvertaken))),
+        ];
+        // An automation that keeps variables for the subject also has its timers, and calls about it.
+        IEnumerable<string> programs = runs.SelectMany(same => same)
+            .Where(run => run.Program == $"{run.Deployment}/{subject}")
+            .Select(run => run.Program);
+        foreach (string program in query.After == 0 ? programs.Distinct() : [])
+        {
+            var others = new RunSelection(ShortPageSize, Program: program) { OmitsEvents = true };
+            entries.AddRange(
+                (await visit.Client.Runs.ListAsync(others, visit.Cancellation)).Select(run =>
+                    (run.Run.StartedAt, Entry(run))
+                )
+            );
+        }
+        Html earlier =
+            found.Count > ShortPageSize
+                ? LinkButton(visit.LinkWith(("after", events[^1].Number)), "Earlier events")
+                : None;
+        Html latest = query.After > 0 ? LinkButton(visit.LinkWith(), "Latest events") : None;
+        return $"""
+            <div class="row pager">{earlier}{latest}</div>
+            <ol class="story">{Each(entries.OrderBy(one => one.Time), one => one.Entry)}</ol>
+            """;
+
+        // Only an event that has arrived after a failure prevents a retry. One that was already waiting does not.
+        bool IsOvertaken(ListedRun run) =>
+            events
+                .Where(one => one.PublishedAt > run.Run.EndedAt)
+                .SelectMany(one => runs[one.Number])
+                .Any(later => later.Program == run.Program && RunView.HasStarted(later));
+    }
+
+    /// <summary>
+    /// Someone who types "invoice 7" or "7" is offered <c>invoice-7</c>, if recent subjects have that form.
+    /// </summary>
+    private async Task<Html> NothingFoundAsync(string? typed)
+    {
+        const string Digits = "0123456789";
+        List<LoggedEvent> latest = await ReadEventsAsync(new EventQuery(), PageSize);
+        string[] recent =
+        [
+            .. latest
+                .Where(one => !EventNames.IsSystem(one.Type))
+                .Select(one => one.Subject)
+                .OfType<string>()
+                .Distinct(),
+        ];
+        string number = typed?[typed.AsSpan().TrimEnd(Digits).Length..] ?? "";
+        IEnumerable<string> guesses = recent
+            .Select(one => $"{one.AsSpan().TrimEnd(Digits)}{number}")
+            .Where(guess => number.Length > 0 && Encoding.UTF8.GetByteCount(guess) <= Names.MaxBytes);
+        List<string> near = [];
+        foreach (string guess in guesses.Distinct().Take(MaxGuesses))
+        {
+            if (await ReadEventsAsync(new EventQuery { Subject = guess }, 1) is [_])
+                near.Add(guess);
+        }
+        Html links = Each(near.Count > 0 ? near : recent.Take(3), one =>
+            $""" <a href="{visit.Link("activity", ("subject", one))}">{Invisible.Escape(one)}</a>"""
+        );
+        Html hint = When(
+            !links.IsEmpty,
+            $"<br>{(near.Count > 0 ? "Did you mean:" : "The name must be exact, as in:")}{links}"
+        );
+        Html text = $"No such event has arrived, or it is too old to be kept. So no automation has run for it.{hint}";
+        return $"""<section class="card">{Empty(text)}</section>""";
+    }
+
+    private Html Entry(ListedRun run) =>
+        Entry(
+            $"run {run.Number}",
+            RunView.CauseOf(run),
+            run.Run.StartedAt,
+            None,
+            RunView.Render(visit, run, TitleOf(run.Deployment), obstacle: null, isOvertaken: false)
+        );
+
+    private Html Entry(LoggedEvent logged, IEnumerable<ListedRun> runs, Func<ListedRun, bool> isOvertaken)
+    {
+        Html data = $"""
+            <details class="data" data-once data-source="{visit.Link("event-data", ("number", logged.Number))}">
+              <summary>Data</summary>
+              <ul data-keep></ul><p class="muted">Event {Invisible.Escape(logged.Id)}</p></details>
+            """;
+        Html silence = Each(ExplainSilence(logged, runs), why =>
+        {
+            Html action =
+                why.Automation is { } missed ? RedeliveryActions.RenderButton(visit, missed, logged)
+                : visit.Can(IridiumRoles.Deploy)
+                    ? LinkButton(visit.Link("editor", ("event", logged.Type)), "Write one", "small")
+                : None;
+            return $"""<li class="run row silence"><span class="grow muted">{why.Text}</span>{action}</li>""";
+        });
+        Html outcomes = Each(runs, run =>
+            RunView.Render(
+                visit,
+                run,
+                TitleOf(run.Deployment),
+                ObstacleOf(logged, run.Deployment, run.Program),
+                isOvertaken(run)
+            )
+        );
+        return Entry(
+            $"event {logged.Number}",
+            EventNames.IsSystem(logged.Type) ? HeadlineOf(logged) : RunView.TypeOf(logged.Type),
+            logged.PublishedAt,
+            EventNames.IsSystem(logged.Type) ? None : data,
+            $"{outcomes}{silence}"
+        );
+    }
+
+    private static Html Entry(string id, Html title, DateTimeOffset time, Html data, Html runs) =>
+        $"""
+            <li data-path="{id}"><div class="row"><h2>{title}</h2>
+              <span class="muted">{Period.Clock(time)} · {Time(time)}</span></div>
+              {data}{When(!runs.IsEmpty, $"""<ul class="card">{runs}</ul>""")}</li>
+            """;
+
+    /// <summary>The log has the reason of an event's first queued run only.</summary>
+    private string? ObstacleOf(LoggedEvent logged, string automation, string program) =>
+        automations.Find(one => one.Name == automation) is { State: DeploymentState.Paused }
+            ? "the automation is paused"
+        : logged.Program == program ? visit.Wording.Of(logged)
+        : null;
+
+    /// <summary>Says why the automations that subscribe to an event have no run for it, or that none does.</summary>
+    private IEnumerable<(string Text, Deployment? Automation)> ExplainSilence(
+        LoggedEvent logged,
+        IEnumerable<ListedRun> runs
+    )
+    {
+        // A schedule's event is for one handler, and a report of health is not for the automation that it is about.
+        if (EventNames.IsSystem(logged.Type))
+            yield break;
+        Deployment[] subscribers =
+        [
+            .. automations.Where(one =>
+                one.Triggers.Any(trigger =>
+                    trigger.EventType is { } pattern && EventNames.Matches(pattern, logged.Type)
+                )
+            ),
+        ];
+        if (subscribers.Length == 0 && !runs.Any() && automations.Count < MaxAutomations)
+            yield return ("No automation handles this event.", null);
+        foreach (Deployment missed in subscribers.ExceptBy(runs.Select(run => run.Deployment), one => one.Name))
+        {
+            bool isLater = missed.DeployedAt > logged.PublishedAt;
+            string why = missed switch
+            {
+                { Version: 1 } when isLater => "was added after this event",
+                { State: DeploymentState.Disabled } => "is turned off",
+                _ when !isLater => "was turned off at the time",
+                _ => "was turned off at the time, or did not handle this event yet",
+            };
+            yield return ($"“{TitleOf(missed.Name)}” {why}.", missed);
+        }
+    }
+}

@@ -1,0 +1,258 @@
+using Iridium.Actors.Features.Pauses;
+using Iridium.Actors.Features.Runs;
+using Iridium.Palladium.Errors;
+using Iridium.Runtime.Debugger;
+using Iridium.Runtime.Runs;
+using static Iridium.Dashboard.Pages.Parts;
+
+namespace Iridium.Dashboard.Pages;
+
+/// <summary>A run in the console: its outcome, what it has done, what it waits for, and its buttons.</summary>
+internal static class RunView
+{
+    public const string Overtaken =
+        "This run cannot continue, because the automation has since done other work for its subject.";
+
+    /// <summary>Links to the timeline that has a run.</summary>
+    public static string LinkTo(Visit visit, ListedRun run) =>
+        run.Run.Cause switch
+        {
+            { Subject: [_, ..] subject } => visit.Link("activity", ("subject", subject)),
+            { EventId: [_, ..] id } => visit.Link("activity", ("event", id)),
+            _ => visit.Link("activity", ("run", run.Number)),
+        };
+
+    /// <summary>Says what has started a run.</summary>
+    public static Html CauseOf(ListedRun run) =>
+        run.Run.Cause switch
+        {
+            { EventType: [_, ..] type, Subject: var subject } => HeadlineOf(type, subject),
+            { Trigger: "Timer", Function: var function } => $"Timer <code>{function}()</code>",
+            { Function: var function } => $"Call of <code>{function}()</code>",
+        };
+
+    /// <summary>Names an event with its subject. Those of the service itself are said in words.</summary>
+    public static Html HeadlineOf(string type, string subject)
+    {
+        Html about = $"<b>{Invisible.Escape(subject)}</b>";
+        return type switch
+        {
+            EventNames.ScheduleType => $"Schedule {about}",
+            EventNames.Failing => $"{about} started to fail",
+            EventNames.Recovered => $"{about} has no failed runs left",
+            EventNames.NearlyFull => $"Storage nearly full",
+            _ => $"{TypeOf(type)} {about}",
+        };
+    }
+
+    public static Html TypeOf(string type) => $"<code>{Invisible.Escape(type)}</code>";
+
+    public static Html DebugButton(Visit visit, ListedRun run)
+    {
+        // A key is negative, and the numbers in an address are not.
+        string link = visit.Link("debug", ("name", run.Program), ("do", "run"), ("run", ~run.Run.Key));
+        return HasStarted(run) ? LinkButton(link, "Debug", "small") : None;
+    }
+
+    /// <param name="title">That of its automation.</param>
+    /// <param name="obstacle">Why it is queued, if it is.</param>
+    /// <param name="isOvertaken">Whether a later event is known to have run with its variables.</param>
+    public static Html Render(Visit visit, ListedRun listed, string title, string? obstacle, bool isOvertaken)
+    {
+        ProgramRun run = listed.Run;
+        // The script loads the steps once, and again when this changes.
+        string state = Format($"{listed.Number} {run.Status} {listed.WaitsFor} {listed.WaitsUntil:O}");
+        Html steps = When(
+            HasStarted(listed) && run.Status != RunStatus.Retried,
+            $"""
+            <div class="steps" data-keep data-once data-path="{state}"
+              data-part="{visit.Link("steps", ("run", listed.Number))}">
+              <p class="muted">Loading what it did…</p></div>
+            """
+        );
+        return $"""
+            <li class="run" data-path="{listed.Number}"><div class="row">
+              <a class="name" href="{visit.Link("automation", ("name", listed.Deployment))}">{title}</a>
+              <code class="muted">{run.Cause.Function}()</code>{Status(run.Status)}
+              <div class="row end grow">{Buttons(visit, listed, title, isOvertaken)}</div></div>
+              <div>{steps}</div><div>{OutcomeOf(visit, listed, obstacle)}
+                {When(isOvertaken && run.Status == RunStatus.Failed, $"<p class=\"muted\">{Overtaken}</p>")}</div>
+              {When(visit.SeesCluster, Details(visit, listed))}</li>
+            """;
+    }
+
+    /// <summary>Renders what a run has done. That takes a replay, so no page waits for it.</summary>
+    public static async Task<Html> RenderStepsAsync(Visit visit)
+    {
+        long number = visit.Number("run") ?? 0;
+        ListedRun run = await visit.Client.Runs.FindAsync(number, visit.Cancellation)
+            ?? throw Visit.NotFound("This run is no longer kept.");
+        IReadOnlyList<RunStep> steps;
+        try
+        {
+            steps = await visit.Client.ListRunStepsAsync(number, visit.Cancellation);
+        }
+        catch (ProgramRejectedException)
+        {
+            return $"""<p class="muted">What it did cannot be shown. Contact support.</p>""";
+        }
+        if (steps.Count == 0)
+            return $"""<p class="muted">This run is too old to show what it did.</p>""";
+        // The run's own row says what it waits for.
+        Html calls = Each(
+            steps.Where(step =>
+                step is not ({ Kind: RunStepKind.Line } or { Kind: RunStepKind.Wait, IsPending: true })
+            ),
+            step => Step(visit, step)
+        );
+        RunStep[] lines = [.. steps.Where(step => step.Kind == RunStepKind.Line)];
+        bool isCut =
+            steps.Count(step => step.Kind is not (RunStepKind.Line or RunStepKind.Output)) >= RunStepReader.MaxSteps;
+        bool didNothing =
+            run.Run.Status == RunStatus.Succeeded && !isCut && steps.All(step => step.Kind != RunStepKind.Effect);
+        bool mayShareOutput =
+            !EventNames.IsOwnName(run.Program)
+            && steps.Any(step => step.Kind == RunStepKind.Wait)
+            && steps.Any(step => step.Kind == RunStepKind.Output);
+        Html notes = $"""
+            {When(isCut, $"<p>Only its first {RunStepReader.MaxSteps} steps are shown.</p>")}
+            {When(mayShareOutput, $"<p>Other runs of this subject may have printed some of this while it waited.</p>")}
+            """;
+        Html source = Each(lines, line => $"""
+                <div class="line"><span class="number" title="{line.Location}">{line.Location!.Line}</span>
+                  <code>{line.Text}</code></div>
+                """);
+        string which = lines.Length < ProgramHistory.MaxLines ? "The lines" : $"The first {lines.Length} lines";
+        return $"""
+            <ul>{calls}</ul><div class="muted">{notes}</div>
+            <details class="lines" {(didNothing ? "open" : "")}>
+              <summary>{When(didNothing, $"It sent nothing. ")}{which} that it took</summary>
+              <div class="source" data-python tabindex="0">{source}</div></details>
+            """;
+    }
+
+    /// <summary>Says whether a program's latest failure has been retried or dismissed.</summary>
+    /// <param name="failedAt">The time of that failure. One of a background task has no run, and gets no badge.</param>
+    public static async Task<Html> SettledBadgeAsync(Visit visit, string program, DateTimeOffset failedAt)
+    {
+        var query = new RunSelection(1, Program: program) { HasFailed = true };
+        ListedRun[] latest = program.Length == 0 ? [] : await visit.Client.Runs.ListAsync(query, visit.Cancellation);
+        // A group dates a failure by the end of its step, which is a little later than the program's own time.
+        return latest is [{ Run: { Status: not RunStatus.Failed } run }] && run.EndedAt > failedAt.AddSeconds(-5)
+            ? Status(run.Status)
+            : None;
+    }
+
+    /// <summary>Says in a few words why a run has not succeeded; empty if it has.</summary>
+    public static Html SummaryOf(Visit visit, ListedRun listed) =>
+        listed switch
+        {
+            { WaitsUntil: { } until } => $"until {Period.Clock(until)}",
+            { Run.Status: RunStatus.Failed or RunStatus.Retried or RunStatus.Dismissed } =>
+                $"{visit.Wording.Of(listed.Run.Outcome)}",
+            { Run.Status: RunStatus.Cancelled or RunStatus.Skipped } => $"{ReasonOf(visit, listed.Run)}",
+            _ => None,
+        };
+
+    private static string ReasonOf(Visit visit, ProgramRun run) =>
+        run.Outcome == DeploymentStates.WasDisabled
+            ? "The automation was turned off."
+            : visit.Wording.OfService(run.Outcome);
+
+    public static bool HasStarted(ListedRun run) => run.Run.Cause is not { Trigger: "Event", Call: "" };
+
+    /// <summary>Renders what only an operator needs of a run.</summary>
+    private static Html Details(Visit visit, ListedRun listed)
+    {
+        ProgramRun run = listed.Run;
+        string name = Invisible.Escape(listed.Program);
+        Html instance = HasStarted(listed) ? Anchor(visit.Link("program", ("name", listed.Program)), name) : $"{name}";
+        Html input = When(
+            run.Cause.Input.Length > 0,
+            Fact(run.Cause.EventType.Length > 0 ? "Data" : "Arguments", Invisible.Escape(run.Cause.Input))
+        );
+        return $"""
+            <details class="data"><summary>Details</summary><dl class="facts">{Fact("Instance", instance)}
+              {Fact("Duration", Duration((run.EndedAt ?? DateTimeOffset.UtcNow) - run.StartedAt))}{input}</dl></details>
+            """;
+    }
+
+    private static Html Step(Visit visit, RunStep step)
+    {
+        string label = step switch
+        {
+            { Error: not null } => "Failed",
+            { Kind: RunStepKind.Output } => "Printed",
+            { Kind: RunStepKind.Wait } => "Waited",
+            { IsPending: true } => "Doing",
+            { Kind: RunStepKind.Read } => "Read",
+            _ => "Did",
+        };
+        Html result = When(
+            step.Result is not (null or "None") && step.Kind != RunStepKind.Wait,
+            $""" <span class="muted">→ {step.Result}</span>"""
+        );
+        Html error = When(step.Error is not null, $""" <span class="error">{visit.Wording.Of(step.Error)}</span>""");
+        return $"""
+            <li data-kind="{label}"><span class="kind">{label}</span>
+              <pre class="grow">{visit.Wording.Of(step.Text)}{result}{error}</pre>
+              {(step.Time is { } time ? Period.Clock(time) : None)}</li>
+            """;
+    }
+
+    private static Html OutcomeOf(Visit visit, ListedRun listed, string? obstacle)
+    {
+        ProgramRun run = listed.Run;
+        Html traceback = When(
+            run.Traceback.Length > 0,
+            $"<details><summary>Where it failed</summary><pre>{visit.Wording.Of(run.Traceback)}</pre></details>"
+        );
+        Html until = listed.WaitsUntil is { } end ? (Html)$"Waits until {Period.Clock(end)} ({Time(end)})" : $"Waits";
+        Html place = listed.WaitingLine is [_, ..] line
+            ? (Html)$"<pre>{line}</pre>"
+            : $"<div>{visit.Wording.OfService(listed.WaitsFor)}</div>";
+        Html limit = When(
+            listed.WaitsFor?.Contains("rate limit", StringComparison.Ordinal) == true,
+            $" for its turn at another service"
+        );
+        return run.Status switch
+        {
+            RunStatus.Failed => Notice($"<strong>{visit.Wording.Of(run.Outcome)}</strong>{traceback}", "bad"),
+            RunStatus.Waiting => Notice($"<strong>{until}{limit}</strong>{place}", "warn"),
+            RunStatus.Queued =>
+                $"""<p class="muted">It has not started, because {obstacle ?? "it waits for its turn"}.</p>""",
+            RunStatus.Succeeded => When(
+                run.Outcome is not ("" or "None"),
+                $"""<p class="muted">Returned <code>{run.Outcome}</code></p>"""
+            ),
+            _ => $"""<p class="muted">{SummaryOf(visit, listed)}</p>""",
+        };
+    }
+
+    private static Html Buttons(Visit visit, ListedRun run, string title, bool isOvertaken)
+    {
+        Html debug = run.Run.Status == RunStatus.Retried ? None : DebugButton(visit, run);
+        if (!visit.Can(IridiumRoles.Operate))
+            return debug;
+        if (run.Run.Status == RunStatus.Queued)
+        {
+            string discard = visit.Link("discard", ("id", run.Run.Cause.EventId), ("program", run.Program));
+            return Button(discard, "Cancel", $"Keep “{title}” from handling this event?", "small");
+        }
+        if (run.Run.Status != RunStatus.Failed)
+            return debug;
+        string question = EventNames.IsOwnName(run.Program)
+            ? "Give up on this run? It will not be completed."
+            : $"Give up on the failed runs of {PlainName(run.Program, title)}? They will not be completed.";
+        Html dismiss = Button(visit.Link("dismiss", ("name", run.Program)), "Dismiss", question, "small");
+        string? subject = run.Run.Cause is { EventId: [_, ..], Subject: [_, ..] about } ? about : null;
+        if (isOvertaken && subject is not null)
+            return $"{debug}{dismiss}{RedeliveryActions.RenderAnewButton(visit, run.Deployment, subject, "small")}";
+        Html retry = AskButton(
+            visit.Link("try-retry", ("name", run.Program), ("run", ~run.Run.Key), ("subject", subject)),
+            "Retry…",
+            "small primary"
+        );
+        return $"{debug}{dismiss}{retry}";
+    }
+}

@@ -1,0 +1,191 @@
+using Google.Protobuf.Collections;
+using Iridium.Palladium.Exchange;
+using Iridium.Runtime.Execution;
+using Iridium.Runtime.Protocol;
+
+namespace Iridium.Runtime.Restores;
+
+/// <summary>
+/// Combines an earlier state of a program with the parts of its present that the outside has seen, and that must not go
+/// back.
+/// </summary>
+internal static class RestoreMerge
+{
+    /// <summary>
+    /// An activation may have made more host calls than the journal shows, and their numbers must not be used
+    /// again.
+    /// </summary>
+    public const long NumberGap = 1L << 32;
+
+    /// <summary>
+    /// The same for the numbers of messages, which must not get far ahead of the clock's microseconds.
+    /// </summary>
+    private const long MessageGap = 1L << 20;
+
+    /// <summary>
+    /// Returns a service to the state before the plain call or step that it is in, and drops that call.
+    /// </summary>
+    public static void UndoRunningCall(ProgramSnapshot state)
+    {
+        if (state.Machine is not { IsRunning: true, HasFunction: true } running)
+            return;
+        long undoneTo = running.HostCallsBefore;
+        if (running.Step == 0)
+            state.Queue.RemoveAt(0);
+        IEnumerable<ScheduledCall> cancelled = state.CancelledTimers.Where(timer => timer.Number != 0);
+        IEnumerable<ScheduledCall> earlier = state.Timers.Where(timer => timer.Number <= undoneTo);
+        Replace(state.Timers, cancelled.Concat(earlier).DistinctBy(timer => timer.Number));
+        Replace(state.Queue, state.Queue.Where(call => call.Timer <= undoneTo));
+        state.CancelledTimers.Clear();
+        if (state.Ending is { IsUndoable: true })
+            state.Ending = null;
+        state.Machine = new MachineState
+        {
+            Machine = running.BeforeCall,
+            Fuel = running.Fuel,
+            HostCalls = running.HostCalls,
+        };
+        state.Pending = null;
+        if (state.Loop is not { } loop)
+            return;
+        Replace(loop.Results, loop.Taken.Concat(loop.Results).Where(result => result.Number <= undoneTo));
+        Replace(loop.Operations, loop.Operations.Where(operation => operation.Number <= undoneTo));
+        loop.Taken.Clear();
+    }
+
+    /// <param name="past">It is changed into the result.</param>
+    /// <param name="present">The present state, after its pending calls have failed.</param>
+    /// <param name="started">
+    /// The host calls that the store marks as started; null if the journal does not lead to the present.
+    /// </param>
+    public static void Combine(ProgramSnapshot past, ProgramSnapshot present, long[]? started)
+    {
+        // A task continues within its step, because repeating the step would repeat its effects. A blocking call is
+        // then made again, so it must not be one that had been cancelled.
+        bool continuesStep = past is { Machine.Step: (int)LoopStep.Run, Pending: null or { IsCancelling: false } };
+        if (!continuesStep)
+            UndoRunningCall(past);
+        MarkStarted(past, present, started);
+        // Clients' delayed calls and lines were pending, and have either run or failed since.
+        Replace(past.Timers, past.Timers.Where(timer => timer.Call.Sender == 0));
+        past.Queue.Clear();
+        past.Parked.Clear();
+
+        past.Lines.Clear();
+        past.LineIds.Clear();
+
+        Replace(past.Outgoing, present.Outgoing);
+        KeepPresent(past, present);
+        KeepHold(past, present);
+        SkipUsedNumbers(past, present);
+        past.Causation.Kept.Clear();
+        past.DelayedCalls = present.DelayedCalls;
+        past.RandomNumbers = present.RandomNumbers + NumberGap;
+        past.Run = present.Run;
+        // A call that is made again keeps its latest deletion, so it does not bring back a callee that was deleted.
+        if (past.Pending is { Message: > 0 })
+            (past.Pending.Message, past.Pending.Callee) = (++past.Messages, 0);
+        if (past.Loop is not { } loop)
+            return;
+        // The tasks continue, but their callers have had their results or failures.
+        foreach (long task in loop.Tasks.Keys.ToArray())
+            loop.Tasks[task] = Detach(loop.Tasks[task], key: $"restored-{past.Causation.Salt}-{task}");
+        loop.Cancellations.Clear();
+        // The other calls are made again, but one that had been cancelled must not run.
+        foreach (Operation cancelled in loop.Operations.Where(operation => operation.Cancellation != 0))
+            loop.Results.Add(
+                new HostResult
+                {
+                    Number = cancelled.Number,
+                    Type = HostResultData.Cancelled.Type,
+                    Cause = cancelled.Cause,
+                }
+            );
+        Replace(loop.Operations, loop.Operations.Where(operation => operation.Cancellation == 0));
+        foreach (Operation call in loop.Operations.Where(operation => operation.Message > 0))
+            (call.Message, call.Callee, call.WakesCaller) = (++past.Messages, 0, false);
+    }
+
+    /// <summary>Takes over the counts, the time, and what the program knows of its callers.</summary>
+    public static void KeepPresent(ProgramSnapshot state, ProgramSnapshot present)
+    {
+        Replace(state.Senders, present.Senders);
+        Replace(state.EndedBy, present.EndedBy);
+        state.Machine.Fuel = present.Machine.Fuel + 1;
+        state.Progress = present.Progress;
+        state.Clock = present.Clock;
+        state.OutputEnd = present.OutputEnd;
+        state.Calls = present.Calls;
+        state.Failures = present.Failures;
+        state.Identity.Engine = present.Identity.Engine;
+        state.Identity.Node = present.Identity.Node;
+    }
+
+    /// <summary>Gives whatever a rewound state does next an identity that the outside has not seen.</summary>
+    public static void SkipUsedNumbers(ProgramSnapshot past, ProgramSnapshot present)
+    {
+        past.Machine.HostCalls = present.Machine.HostCalls + (present.Pending?.NumbersUsed ?? 0) + NumberGap;
+        past.Messages = Math.Max(present.Messages, present.Clock.Monotonic) + MessageGap;
+        // The timers of the past fire again, and are new causes.
+        past.Causation.Salt = present.Causation.Salt + NumberGap;
+    }
+
+    public static void Replace<T>(RepeatedField<T> field, IEnumerable<T> items)
+    {
+        T[] kept = [.. items];
+        field.Clear();
+        field.AddRange(kept);
+    }
+
+    /// <summary>Returns a call without a caller, for a task that continues.</summary>
+    /// <remarks>
+    /// A handler must still keep its event's own instance, or hold its subject's next event. The inbox tracks that by
+    /// key, and the original key has a result already.
+    /// </remarks>
+    private static Call Detach(Call original, string key)
+    {
+        var call = new Call { Function = original.Function, Mode = (int)CallMode.OneWay };
+        if (original.Event is not { IsSerial: true })
+            return call;
+        call.Event = original.Event;
+        call.Sender = original.Sender;
+        call.At = original.At;
+        call.IdempotencyKey = key;
+        call.IsRetained = true;
+        return call;
+    }
+
+    /// <summary>A restore neither opens nor closes a failure, so a serial handler's holds events as before.</summary>
+    private static void KeepHold(ProgramSnapshot past, ProgramSnapshot present)
+    {
+        if (present.Events is not { } events)
+            return;
+        past.Events ??= new EventState();
+        past.Events.Failure = events.Failure;
+        past.Events.Handler = events.Handler;
+        past.Events.ClosedFailures = events.ClosedFailures;
+    }
+
+    /// <summary>
+    /// Marks the host calls in flight, so that a function that runs at most once does not run again. Only a call that
+    /// is still in flight, and has no mark, is certain not to have started. It may be waiting for its approval.
+    /// </summary>
+    private static void MarkStarted(ProgramSnapshot past, ProgramSnapshot present, long[]? started)
+    {
+        HashSet<long> unstarted =
+        [
+            .. present.Loop?.Operations.Where(one => !one.MayHaveStarted).Select(one => one.Number) ?? [],
+        ];
+        if (present.Pending is { MayHaveStarted: false })
+            unstarted.Add(present.Machine.HostCalls + 1);
+        // A retry gives a call another number, so a mark that matches no call in flight could belong to any.
+        if (started is null || !unstarted.IsSupersetOf(started))
+            unstarted.Clear();
+        else
+            unstarted.ExceptWith(started);
+        foreach (Operation function in past.Loop?.Operations.Where(one => one.Message == 0) ?? [])
+            function.MayHaveStarted |= !unstarted.Contains(function.Number);
+        if (past.Pending is { Message: 0 } blocking)
+            blocking.MayHaveStarted |= !unstarted.Contains(past.Machine.HostCalls + 1);
+    }
+}
