@@ -96,10 +96,6 @@ internal abstract record HostCallRequest
             {
                 "me" => new Me(),
                 "info" => new Info(),
-                // The argument `durable` is obsolete, but stored images and the checksums in journals have it.
-                "start" when given[3].Bits == 0 => new Invalid(
-                    HostResultData.Error("ValueError", "start() always starts a durable program. Remove durable=False")
-                ),
                 "start" => new Start(Text(0), Text(1), Text(2)),
                 "find" or "testing.find_link" or "testing.use_link" => new Find(Text(0)),
                 "testing.active" or "testing.paused" or "testing.disabled" => new Find(Text(0)),

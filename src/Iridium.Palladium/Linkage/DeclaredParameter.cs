@@ -9,7 +9,7 @@ namespace Iridium.Palladium.Linkage;
 /// A signature is text with one line for each parameter, such as <c>count: int = 1</c> or <c>*lines: str</c>. A last
 /// line can have the function's whole contract as JSON. Images and snapshots store it, so it must stay readable.
 /// </remarks>
-/// <param name="Type">Empty in an image that has only the names.</param>
+/// <param name="Type">The annotation, or empty.</param>
 /// <param name="Default">The default's source text, or empty.</param>
 internal readonly record struct DeclaredParameter(string Name, bool IsRest, string Type = "", string Default = "")
 {

@@ -79,7 +79,7 @@ internal static class HostSignatures
             if (HostImports.IsHostFunction(program, code))
             {
                 string name = HostImports.NameOf(program, code);
-                recorded ??= NamesOf(code);
+                recorded ??= "";
                 // The version's own functions come first.
                 if (!table.ByName.TryAdd(name, recorded))
                     table.Retained[(name, function.Number)] = recorded;
@@ -92,14 +92,6 @@ internal static class HostSignatures
         }
         return table;
     }
-
-    /// <summary>An image without recorded signatures still has the names of each stub's parameters.</summary>
-    private static string NamesOf(FunctionCode stub) =>
-        DeclaredParameter.Format(
-            stub.Parameters.Select(
-                (name, index) => new DeclaredParameter(name, stub.TakesRest && index == stub.Parameters.Length - 1)
-            )
-        );
 
     private sealed record Table(
         Dictionary<string, string> ByName,

@@ -113,19 +113,13 @@ public sealed class CooperationTests : IDisposable
             try: first.add(1)
             except Ended: print("ended", find("the counter"))
             print(start(counter, name="the counter").add(1))
-            try: start(counter, durable=False)
-            except ValueError as error: print(error)
             """,
             null,
             ("counter", Sources.Counter),
             ("other", "def add(number): pass")
         );
 
-        Assert.Equal(
-            "2 5 9 1 None\nraised 'country'\ntaken\nended None\n1\n"
-                + "start() always starts a durable program. Remove durable=False\n",
-            await script.OutputAsync()
-        );
+        Assert.Equal("2 5 9 1 None\nraised 'country'\ntaken\nended None\n1\n", await script.OutputAsync());
     }
 
     [Theory, InlineData(true), InlineData(false)]

@@ -446,7 +446,6 @@ CALLS = {
     "_set_item_at": lambda: ({1: 1}, 0, 1),
     "_add_hashed": lambda: ({}, 1, 1, 1),
     "_special": lambda: (1, "__abs__"),
-    "_add_all": lambda: (hidden("_new_total")(0), [1]),
     "_sort": lambda: ([2, 1], None, False),
     "_collect_first": lambda: (map(abs, [1, 2]), 3),
     "_add": lambda: (hidden("_new_total")(0), 1),
@@ -553,7 +552,7 @@ CALLS = {
 
 # Functions that raise an exception whatever they are given.
 ALWAYS_RAISE = {
-    "exit", "quit", "_reraise", "__import__", "_delete_name", "help", "breakpoint",
+    "exit", "quit", "__import__", "_delete_name", "help", "breakpoint",
     "GenericAlias.__instancecheck__", "GenericAlias.__subclasscheck__", "memoryview.__delitem__",
     # Outside `iridium test`, where it only calls Python code.
     "iridium.testing.advance", "iridium.testing.click", "iridium.testing.deliver", "iridium.testing.failures",

@@ -40,7 +40,6 @@ internal static class IterationFunctions
             },
             { "_sort_part", "keys, source, target, width, start, reverse, /", StepwiseSort.SortPart },
             { "_permute", "items, places, /", StepwiseSort.Permute },
-            { "_add_all", "total, items, /", AddAll },
             { "_add", "total, item, /", Add },
             {
                 "_total",
@@ -226,18 +225,5 @@ internal static class IterationFunctions
             return false;
         total.ChargeResult(call.Meter);
         return true;
-    }
-
-    /// <summary>For the prelude of stored images: adds a list of items and returns how many were numbers.</summary>
-    private static Value AddAll(ref NativeCall call)
-    {
-        var total = call.Object<RunningTotal>(0);
-        ReadOnlySpan<Value> items = call.Object<ListObject>(1).Items;
-        call.Work(items.Length);
-        int added = 0;
-        while (added < items.Length && total.TryAdd(call.Meter, items[added]))
-            added++;
-        total.ChargeResult(call.Meter);
-        return added;
     }
 }

@@ -62,7 +62,6 @@ internal sealed partial class Template
             Image = hash,
             Module = module,
             Kind = (int)kind,
-            WasDurable = true,
             OldestLevel = image.OldestLevel,
             Handlers = kind == ProgramKind.Service && module.Length == 0 ? image.Handlers : "",
             SourceHash = image.SourceHash,

@@ -86,14 +86,6 @@ internal static class Intrinsics
                 "",
                 static (ref call) => call.Machine.Exceptions.Handled is { } exception ? exception : Value.None
             },
-            {
-                "_reraise",
-                "",
-                static (ref call) =>
-                    call.Machine.Exceptions.Handled is { } exception
-                        ? call.Raise(exception)
-                        : call.Raise(ErrorKind.RuntimeError, "No active exception to reraise")
-            },
         };
 
     internal static bool IsHidden(string name) => name is ['_', not '_', ..];

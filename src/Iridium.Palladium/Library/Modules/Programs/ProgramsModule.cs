@@ -270,7 +270,7 @@ internal static class ProgramsModule
                     "function, /, *arguments, **named",
                     (ref call) => TasksModule.InLoop(ref call, "call", call[0], call[1], call[2])
                 },
-                { "start", "module, name='', on='', durable=True", Start },
+                { "start", "module, name='', on=''", Start },
                 { "find", "name, /", (ref call) => Ask(ref call, "find", call.String(0)) },
                 { "instance", "deployment, key=''", Instance },
                 { "label", "**labels", ProgramLabels.Set },
@@ -450,7 +450,7 @@ internal static class ProgramsModule
         if (call[0].Ref is not ModuleObject module || module.IsLibrary)
             return call.TypeError($"start() takes a module of the program, not {Describe(call[0])}");
         call.Work(MessageFuel);
-        return Ask(ref call, "start", module.Name, call.String(1), call.String(2), PlainData.Unwrap(call[3]).Bits != 0);
+        return Ask(ref call, "start", module.Name, call.String(1), call.String(2));
     }
 
     /// <summary>What is called without waiting: another program's function, or one of its own.</summary>
