@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Globalization;
 
 namespace Iridium.Vm.Assembly;
 
@@ -20,17 +19,7 @@ internal enum SymbolKind
 /// <param name="Name">The name.</param>
 /// <param name="Kind">The kind of symbol.</param>
 /// <param name="Value">The address, offset or number.</param>
-internal sealed record Symbol(string Name, SymbolKind Kind, double Value)
-{
-    /// <summary>Formats the symbol for a listing.</summary>
-    public string ToText() =>
-        Kind switch
-        {
-            SymbolKind.Code => $"{Name}: instruction at {Value.ToString(CultureInfo.InvariantCulture)}",
-            SymbolKind.Data => $"{Name}: data at {Value.ToString(CultureInfo.InvariantCulture)}",
-            _ => $"{Name}: constant {Value.ToString(CultureInfo.InvariantCulture)}",
-        };
-}
+internal sealed record Symbol(string Name, SymbolKind Kind, double Value);
 
 /// <summary>The symbols of a source.</summary>
 /// <param name="Symbols">The symbols in declaration order.</param>
@@ -38,7 +27,4 @@ internal sealed record SymbolTable(ImmutableArray<Symbol> Symbols)
 {
     /// <summary>A table without symbols.</summary>
     public static SymbolTable Empty { get; } = new([]);
-
-    /// <summary>Returns the symbol with a name, or null.</summary>
-    public Symbol? Find(string name) => Symbols.FirstOrDefault(symbol => symbol.Name == name);
 }

@@ -9,17 +9,6 @@ public sealed record Limits
     /// <summary>The default limits.</summary>
     public static Limits Default { get; } = new();
 
-    /// <summary>Very small limits, for tests that need to reach them quickly.</summary>
-    internal static Limits Tiny { get; } =
-        new()
-        {
-            HeapBytes = 128,
-            StackSlots = 16,
-            OutputBytes = 256,
-            SliceOutputBytes = 64,
-            ImageBytes = 4096,
-        };
-
     /// <summary>The initial heap size in bytes. The heap is allocated on first use.</summary>
     public const int InitialHeapBytes = 64;
 

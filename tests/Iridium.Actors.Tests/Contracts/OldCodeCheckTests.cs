@@ -147,7 +147,7 @@ public sealed class OldCodeCheckTests : IDisposable
         {
             await BeginAsync(first, Waiting);
             await first.DeployAsync("app", Header + Parent, modules: ("worker", "def answer(): return 42"));
-            await first.Client.GetDeploymentHandle("app").UpgradeAsync();
+            await first.Client.UpgradeAsync("app");
         }
         await using TestNode node = await TestNode.StartAsync(_store.Location);
 
@@ -194,7 +194,7 @@ public sealed class OldCodeCheckTests : IDisposable
     private static async Task<ProgramHandle> UpgradeAsync(TestNode node, string source)
     {
         ProgramHandle app = await node.DeployAsync("app", Header + source);
-        Assert.Equal(0, (await node.Client.GetDeploymentHandle("app").UpgradeAsync()).Rejected);
+        Assert.Equal(0, (await node.Client.UpgradeAsync("app")).Rejected);
         return app;
     }
 

@@ -97,7 +97,7 @@ public sealed class RenameTests : IDisposable
     private static async Task<ProgramHandle> UpgradeAsync(TestNode node, string source)
     {
         ProgramHandle app = await node.DeployAsync("app", source);
-        Assert.Equal(0, (await node.Client.GetDeploymentHandle("app").UpgradeAsync()).Rejected);
+        Assert.Equal(0, (await node.Client.UpgradeAsync("app")).Rejected);
         return app;
     }
 

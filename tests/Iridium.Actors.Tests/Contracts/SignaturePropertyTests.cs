@@ -352,10 +352,7 @@ public sealed class SignaturePropertyTests
                 Assert.True(_broken.Exists(described.Detail!.Contains), $"{described.Detail}. {story}");
                 // The host's function stays in the new version, with today's signature.
                 await node.DeployAsync("app", OnNode.Replace("host.f(ARGUMENTS)", "host.f"), $"t{seed}");
-                Assert.True(
-                    (await node.Client.ForTenant($"t{seed}").GetDeploymentHandle("app").UpgradeAsync()).Skipped == 0,
-                    story
-                );
+                Assert.True((await node.Client.ForTenant($"t{seed}").UpgradeAsync("app")).Skipped == 0, story);
             }
             await now.ConfigureAwait(
                 ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext

@@ -39,7 +39,6 @@ public sealed class StallTests : IDisposable
         await RunFirstReleaseAsync();
         await using TestNode node = await StartAsync(Second);
         ProgramHandle app = node.Client.GetProgram("app");
-        DeploymentHandle deployment = node.Client.GetDeploymentHandle("app");
 
         Task<string> waiting = app.Call<string>("now");
         Assert.Contains("the new required parameter author in desk.note()", (await UntilStalled(app)).Detail);
@@ -48,7 +47,7 @@ public sealed class StallTests : IDisposable
 
         await node.DeployAsync("app", Corrected);
 
-        UpgradeSummary job = await deployment.UpgradeAsync();
+        UpgradeSummary job = await node.Client.UpgradeAsync("app");
         Assert.Equal((0, 0), (job.Rejected, job.Skipped));
         Assert.Equal(2, (await app.DescribeAsync()).Version);
         Assert.Equal("7 ada now", await waiting);
@@ -91,7 +90,7 @@ public sealed class StallTests : IDisposable
         await RunFirstReleaseAsync(laterSource: $"{Source}\nadded = 1");
         await using (TestNode broken = await StartAsync(Second))
         {
-            UpgradeSummary job = await broken.Client.GetDeploymentHandle("app").UpgradeAsync();
+            UpgradeSummary job = await broken.Client.UpgradeAsync("app");
 
             Assert.Equal((0, 1, 0), (job.Upgraded, job.Rejected, job.Skipped));
             JobDescription shown = Assert.Single(await broken.Client.Jobs.ListAsync());
@@ -156,7 +155,7 @@ public sealed class StallTests : IDisposable
         string failing = $"{Corrected}\nfrom iridium import migration\n@migration\ndef fail(old): raise ValueError";
         await node.Client.DeployAsync("app", TestNode.Source(failing, "app.py"), new DeployOptions { SkipPlan = true });
 
-        Assert.Equal(1, (await node.Client.GetDeploymentHandle("app").UpgradeAsync()).Rejected);
+        Assert.Equal(1, (await node.Client.UpgradeAsync("app")).Rejected);
         Task<string> waiting = app.Call<string>("now");
 
         await TestNode.Until(app, described => described.Detail?.StartsWith("no node can serve") == true);

@@ -153,12 +153,12 @@ public sealed class UpgradeTests : IDisposable
             ).Message
         );
 
-        Assert.Equal(new UpgradeSummary(1, 1, 0), await deployment.UpgradeAsync());
+        Assert.Equal(new UpgradeSummary(1, 1, 0), await node.Client.UpgradeAsync("counter"));
         Assert.Equal("v1: 1 (1), v2: 2 (0)", await UsageAsync(node));
         Assert.Contains("to_cents", (await deployment.GetStatusAsync()).Rejections.Single().Reason);
         await Instance(node, "c").Call("put", "3");
         Assert.Equal(1, await Instance(node, "c").Call<int>("version"));
-        Assert.Equal(new UpgradeSummary(1, 0, 0), await deployment.UpgradeAsync());
+        Assert.Equal(new UpgradeSummary(1, 0, 0), await node.Client.UpgradeAsync("counter"));
 
         Assert.Contains("goes back past the migration to_cents()", (await deployment.PlanRollbackAsync()).ToText());
         await DeployAsync(node, Counter(3));
@@ -455,7 +455,7 @@ public sealed class UpgradeTests : IDisposable
                 await Assert.ThrowsAsync<ProgramRejectedException>(() => tenant.Client.GetResultAsync<int>(delayed))
             ).Message
         );
-        Assert.Equal(new UpgradeSummary(0, 0, 1), await tenant.Client.GetDeploymentHandle("counter").UpgradeAsync());
+        Assert.Equal(new UpgradeSummary(0, 0, 1), await tenant.Client.UpgradeAsync("counter"));
         IProgramHistory history = await counter.OpenHistoryAsync();
         history.GoTo(history.Start);
         history.GoTo(history.End);

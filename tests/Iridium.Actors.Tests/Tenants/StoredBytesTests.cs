@@ -97,7 +97,7 @@ public sealed class StoredBytesTests(ITestOutputHelper output) : IDisposable
             },
             _ => app.Call("say", 1),
             _ => app.Call("keep", Convert.ToHexString(RandomNumberGenerator.GetBytes(10_000))),
-            _ => client.GetDeploymentHandle("app").UpgradeAsync(),
+            _ => client.UpgradeAsync("app"),
             async _ =>
             {
                 var batch = new Batch(JobAction.Call, new ProgramQuery { Deployment = "app" }) { Function = "ping" };

@@ -1,3 +1,4 @@
+using Iridium.Tests;
 using Iridium.Vm.Assembly;
 using Iridium.Vm.Image;
 using Iridium.Vm.Isa;
@@ -25,7 +26,7 @@ public sealed class ImageTests
     {
         byte[] bytes = PythonScript.Compile(Samples[0], find: Sources.AnyModule).Image!;
         VerifiedImage image = Verifier.Verify(bytes, Vm.Isa.Limits.Default, new NoLibrary()).Image!;
-        string text = Disassembler.ToText(image);
+        string text = ImageSource.Of(image);
         Assert.DoesNotContain(".byte", text[text.IndexOf("\n.code\n", StringComparison.Ordinal)..]);
         Assert.Equal(bytes, Assembler.Assemble(text).Image);
     }

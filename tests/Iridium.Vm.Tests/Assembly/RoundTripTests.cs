@@ -1,5 +1,6 @@
 using FsCheck;
 using FsCheck.Fluent;
+using Iridium.Tests;
 using Iridium.Vm.Assembly;
 using Iridium.Vm.Image;
 using Iridium.Vm.Isa;
@@ -36,7 +37,7 @@ public sealed class RoundTripTests
             {
                 byte[] code = [.. image.Words.SelectMany(word => word)];
                 VerifiedImage verified = Unchecked(image.Version, image.Data, code);
-                AssemblyResult again = Assembler.Assemble(Disassembler.ToText(verified));
+                AssemblyResult again = Assembler.Assemble(ImageSource.Of(verified));
                 Assert.True(again.Succeeded, again.ErrorText());
                 Assert.Equal(verified.ToBytes(), again.Image);
             }));
@@ -48,7 +49,7 @@ public sealed class RoundTripTests
         Check.One(Config.QuickThrowOnFailure.WithMaxTest(500), Prop.ForAll(AnyBytes.ToArbitrary(), data =>
             {
                 byte[] image = ImageFormat.Compose(0, data, []);
-                string text = Disassembler.ToText(Verifier.Verify(image).Image!);
+                string text = ImageSource.Of(Verifier.Verify(image).Image!);
                 Assert.Equal(image, Assembler.Assemble(text).Image);
             }));
     }
@@ -81,7 +82,7 @@ public sealed class RoundTripTests
                 Assert.Equal((byte)row.Opcode, first.Image[ImageFormat.HeaderBytes]);
                 VerifiedImage image = Unchecked(row.Version, [], first.Image[ImageFormat.HeaderBytes..]);
                 Assert.StartsWith(row.Name.ToLowerInvariant(), Disassembler.ToText(image, image.CodeStart));
-                Assert.Equal(first.Image, Assembler.Assemble(Disassembler.ToText(image)).Image);
+                Assert.Equal(first.Image, Assembler.Assemble(ImageSource.Of(image)).Image);
             }
         }
     }

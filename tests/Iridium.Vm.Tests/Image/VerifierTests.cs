@@ -97,7 +97,7 @@ public sealed class VerifierTests
             byte[] image = round % 3 == 0 ? Noise(random) : Mutate(random, seeds[random.Next(seeds.Length)]);
             if (Verifier.Verify(image) is not { Accepted: true, Image: var verified })
                 continue;
-            var machine = new AssemblyMachine(verified, Limits.Tiny);
+            var machine = new AssemblyMachine(verified, TestLimits.Tiny);
             for (int slice = 0; slice < 4 && !machine.State.Ended; slice++)
             {
                 RunResult result = Interpreter.Instance.Run(machine, 200, effects);

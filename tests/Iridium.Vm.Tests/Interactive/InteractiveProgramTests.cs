@@ -47,7 +47,7 @@ public sealed class InteractiveProgramTests
     {
         Type("there:");
         Type("inc $0");
-        Assert.Equal(0, _program.Symbols.Find("there")!.Value);
+        Assert.Equal(0, _program.Symbols.Symbols.Single(symbol => symbol.Name == "there").Value);
     }
 
     [Fact]

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using Iridium.Vm.Assembly;
 using Iridium.Vm.Image;
-using Iridium.Vm.Interactive;
 using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Tests.Isa;

@@ -38,7 +38,7 @@ public sealed class EngineDifferenceTests
             Assert.True(assembled.Succeeded, assembled.ErrorText());
             VerificationResult verification = Verifier.Verify(assembled.Image);
             Assert.True(verification.Accepted, verification.Error?.Message);
-            Limits limits = random.Next(4) == 0 ? Limits.Tiny : Limits.Default;
+            Limits limits = random.Next(4) == 0 ? TestLimits.Tiny : Limits.Default;
             string? difference = EngineDifference.Of(verification.Image, limits, random);
             Assert.True(
                 difference is null,
@@ -61,7 +61,7 @@ public sealed class EngineDifferenceTests
                     : VerifierTests.Mutate(random, seeds[random.Next(seeds.Length)]);
             if (Verifier.Verify(image) is not { Accepted: true, Image: var verified })
                 continue;
-            string? difference = EngineDifference.Of(verified, Limits.Tiny, random, slices: 12);
+            string? difference = EngineDifference.Of(verified, TestLimits.Tiny, random, slices: 12);
             Assert.True(difference is null, $"round {round}: {difference}\n{Disassembler.Listing(verified)}");
         }
     }

@@ -11,7 +11,7 @@ namespace Iridium.Vm.Tests.Programs;
 /// <summary>
 /// A program whose comments state its expected behavior:
 /// <code>
-/// ; limits: tiny              run with Limits.Tiny
+/// ; limits: tiny              run with TestLimits.Tiny
 /// ; reply: line 'text'        the host's replies, in order: line, end, argument, clock, random
 /// ; expect: stop 0            crash NAME, runs off, illegal, and what Check below knows
 /// </code>
@@ -36,7 +36,7 @@ public sealed partial class GoldenProgram
                     Replies.Add(ParseReply(text));
                     break;
                 default:
-                    Limits = text == "tiny" ? Limits.Tiny : throw new FormatException($"{name}: limits {text}?");
+                    Limits = text == "tiny" ? TestLimits.Tiny : throw new FormatException($"{name}: limits {text}?");
                     break;
             }
         }

@@ -1,3 +1,4 @@
+using Iridium.Tests;
 using Iridium.Vm.Assembly;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
@@ -38,7 +39,7 @@ public sealed class GoldenProgramTests
     public void Its_disassembly_assembles_to_the_same_bytes(string name)
     {
         VerifiedImage image = Find(name).Assemble();
-        AssemblyResult again = Assembler.Assemble(Disassembler.ToText(image));
+        AssemblyResult again = Assembler.Assemble(ImageSource.Of(image));
         Assert.True(again.Succeeded, again.ErrorText());
         Assert.Equal(image.ToBytes(), again.Image);
     }

@@ -37,7 +37,7 @@ public sealed class MutationTests
     {
         AssemblyMachine[] machines =
         [
-            .. GoldenProgram.All.Select(program => new AssemblyMachine(program.Assemble(), Vm.Isa.Limits.Tiny)),
+            .. GoldenProgram.All.Select(program => new AssemblyMachine(program.Assemble(), TestLimits.Tiny)),
         ];
         foreach (AssemblyMachine machine in machines)
             Interpreter.Instance.Run(machine, 8, []);

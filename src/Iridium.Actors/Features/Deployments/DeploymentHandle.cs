@@ -281,26 +281,6 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         return await deployer.PlanAsync(candidate).ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// Upgrades the instances that are behind, activating the passivated ones. Instances that rejected the version try
-    /// it again. It starts a job, as <see cref="StartUpgradeAsync"/> does, and waits for it.
-    /// </summary>
-    /// <param name="instancesPerSecond">The most instances to activate in a second.</param>
-    /// <param name="cancellationToken">Cancels the wait. The job continues.</param>
-    /// <exception cref="JobException">The job has not reached all instances.</exception>
-    /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
-    public async Task<UpgradeSummary> UpgradeAsync(
-        int instancesPerSecond = 100,
-        CancellationToken cancellationToken = default
-    )
-    {
-        JobDescription job = await StartUpgradeAsync(instancesPerSecond, cancellationToken).ConfigureAwait(false);
-        job = await new IridiumJobs(tenant, context)
-            .WaitAsync(job.Id, progress: null, cancellationToken)
-            .ConfigureAwait(false);
-        return UpgradeSummary.Of(job);
-    }
-
     public async Task<JobDescription> StartUpgradeAsync(
         int instancesPerSecond = 100,
         CancellationToken cancellationToken = default

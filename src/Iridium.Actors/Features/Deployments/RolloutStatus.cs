@@ -21,8 +21,8 @@ internal sealed record RolloutStatus(
 /// <param name="Rejected">How many of those rejected the latest version.</param>
 internal sealed record VersionUsage(int Version, long Instances, long Rejected);
 
-/// <summary>The result of <see cref="Deployments.DeploymentHandle.UpgradeAsync"/>.</summary>
-/// <param name="Upgraded">The instances that are now on the version that their key gets.</param>
+/// <summary>The result of the job of <see cref="IDeploymentHandle.StartUpgradeAsync"/>.</summary>
+/// <param name="Upgraded">The instances that are now on the latest version.</param>
 /// <param name="Rejected">The instances that rejected it.</param>
 /// <param name="Skipped">The instances that are in a call, were restored, or could not be activated.</param>
 internal sealed record UpgradeSummary(long Upgraded, long Rejected, long Skipped)

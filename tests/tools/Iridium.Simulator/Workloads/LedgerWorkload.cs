@@ -286,7 +286,11 @@ internal sealed class LedgerWorkload(Simulation world, Clients clients) : Worklo
         if (_edition == 1)
             return;
         await DeployLatestAsync(new DeployOptions { SkipPlan = true });
-        UpgradeSummary summary = await Clients.RetryAsync(null, "the upgrade", node => HandleOf(node).UpgradeAsync());
+        UpgradeSummary summary = await Clients.RetryAsync(null, "the upgrade", async node =>
+        {
+            JobDescription job = await HandleOf(node).StartUpgradeAsync();
+            return UpgradeSummary.Of(await node.Client.ForTenant(Tenant).Jobs.WaitAsync(job.Id));
+        });
         World.Log.Write("client", $"{summary}");
     }
 

@@ -3,9 +3,9 @@ using System.Text;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Isa;
 
-namespace Iridium.Vm.Interactive;
+namespace Iridium.Vm.Tests.Isa;
 
-/// <summary>Formats the instruction table for docs/reference/assembly.md .</summary>
+/// <summary>Formats the instruction table for docs/reference/assembly.md.</summary>
 internal static class Reference
 {
     /// <summary>Formats the faults and instructions as Markdown tables.</summary>
