@@ -28,8 +28,8 @@ internal abstract class ValueContents(ValueMachine machine) : ObjectVisitor(mach
         {
             Charge(1);
             string? text = next.Ref is HeapObject named ? StandInFor(named) : next.String;
-            digest = PlainData.Combine(digest, KindOf(next), isOrdered: true);
-            digest = PlainData.Combine(digest, text is null ? next.Bits : HashOf(text, longStrings), isOrdered: true);
+            digest = PlainData.Combine(digest, KindOf(next));
+            digest = PlainData.Combine(digest, text is null ? next.Bits : HashOf(text, longStrings));
             if (text is not null || next.Ref is not HeapObject item || !seen.Add(item))
                 continue;
             foreach (Value part in PartsOf(item))

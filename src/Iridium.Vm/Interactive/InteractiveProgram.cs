@@ -72,7 +72,7 @@ internal sealed class InteractiveProgram
         );
         ImmutableArray<Diagnostic> diagnostics = run.SortedDiagnostics();
         if (!diagnostics.IsEmpty)
-            return new AppendResult(diagnostics, address, 0);
+            return new AppendResult(diagnostics, 0);
         _names.Adopt(run.Names);
         _symbols = null;
         _code.Write(run.Code);
@@ -85,7 +85,7 @@ internal sealed class InteractiveProgram
         else
             RecoverFromCrash();
         Machine.Start(_decoded, address);
-        return new AppendResult([], address, run.Code.Length);
+        return new AppendResult([], run.Code.Length);
     }
 
     /// <summary>Clears the code, data, symbols, stack and heap. Registers keep their values.</summary>

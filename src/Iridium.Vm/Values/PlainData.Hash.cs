@@ -93,8 +93,7 @@ internal static partial class PlainData
     }
 
     /// <summary>Combines two hashes where the result need not match CPython's.</summary>
-    internal static long Combine(long hash, long item, bool isOrdered) =>
-        isOrdered ? (long)Mix((ulong)(hash * 31 + item)) : hash + (long)Mix((ulong)item ^ 0xE703_7ED1_A0B4_28DB);
+    internal static long Combine(long hash, long item) => (long)Mix((ulong)(hash * 31 + item));
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong Mix(ulong value)

@@ -109,7 +109,7 @@ internal static class Quarantine
         };
 
     /// <summary>Returns the state of a program that must not be activated until an operator resumes it.</summary>
-    public static CatalogState Fault(CatalogState state, string reason, DateTimeOffset now, string traceback = "") =>
+    public static CatalogState Fault(CatalogState state, string reason, DateTimeOffset now) =>
         state with
         {
             Status = ProgramStatus.Faulted,
@@ -117,7 +117,7 @@ internal static class Quarantine
             WakeAt = null,
             Detail = null,
             Crashes = null,
-            LastFailure = new ProgramFailure(now, "", "Fault", reason, traceback),
+            LastFailure = new ProgramFailure(now, "", "Fault", reason, ""),
         };
 
     /// <summary>Returns the state of a faulted program that an operator has resumed. It starts on probation.</summary>

@@ -89,8 +89,7 @@ internal sealed unsafe class Introspector(ValueMachine machine)
         if (value.Ref is string)
             PlainData.TryHash(Heap, value, Heap.Seed, out content);
         // 1, 1.0 and True have the same hash but are distinct objects.
-        return PlainData.Combine(PlainData.HashString(Classes.Of(value).Name, 0), content, isOrdered: true)
-            & long.MaxValue;
+        return PlainData.Combine(PlainData.HashString(Classes.Of(value).Name, 0), content) & long.MaxValue;
     }
 
     /// <summary>
