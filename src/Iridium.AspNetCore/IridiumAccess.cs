@@ -5,12 +5,9 @@ using Iridium.AspNetCore.Responses;
 
 namespace Iridium.AspNetCore;
 
-/// <summary>
-/// Applies the API's access control, admission and audit log to other endpoints that show or change programs, such as
-/// the dashboard's.
-/// </summary>
+/// <summary>Applies the API's access control, admission and audit log to the dashboard and MCP.</summary>
 /// <param name="services">The application's services.</param>
-public sealed class IridiumAccess(IServiceProvider services)
+internal sealed class IridiumAccess(IServiceProvider services)
 {
     /// <summary>
     /// An estimate of what an endpoint keeps for a request, such as a server of MCP. Costly requests need none, because
@@ -44,7 +41,6 @@ public sealed class IridiumAccess(IServiceProvider services)
         bool isTrustedFrame = false
     )
     {
-        ArgumentNullException.ThrowIfNull(context);
         try
         {
             return await _gate.AuthorizeAsync(context, roles, isClusterWide, tenant, isTrustedFrame);
@@ -55,21 +51,7 @@ public sealed class IridiumAccess(IServiceProvider services)
         }
     }
 
-    /// <summary>
-    /// Serves a request with a permit of its tenant, and charges the tenant for the node's CPU time, the reads of the
-    /// store, the body and the response. It checks no permissions.
-    /// </summary>
-    /// <param name="context">The request, whose body has not been read.</param>
-    /// <param name="tenant">
-    /// The tenant that is charged; <see langword="null"/> for an operator's request about the cluster.
-    /// </param>
-    /// <param name="maxBodyBytes">The size that the body can have. It is read into memory first.</param>
-    /// <param name="serve">Writes the whole response.</param>
-    /// <param name="isCostly">Whether the request compiles, replays or renders, so that only a few run at once.</param>
-    /// <exception cref="BadHttpRequestException">
-    /// The request is rejected with the exception's status code. If it is over a limit, the response's header
-    /// <c>Iridium-Limit</c> has the limit's name.
-    /// </exception>
+    /// <inheritdoc cref="IridiumWebExtensions.AdmitToIridiumAsync"/>
     public async Task AdmitAsync(
         HttpContext context,
         string? tenant,
@@ -78,8 +60,6 @@ public sealed class IridiumAccess(IServiceProvider services)
         bool isCostly = false
     )
     {
-        ArgumentNullException.ThrowIfNull(context);
-        ArgumentNullException.ThrowIfNull(serve);
         try
         {
             await _admission.RunAsync(context, tenant, isCostly, async ticket =>
@@ -112,61 +92,37 @@ public sealed class IridiumAccess(IServiceProvider services)
     /// requests together count as one more tenant.
     /// </summary>
     /// <param name="context">The request. The wait ends early if its client leaves.</param>
-    public Task ThrottleAnonymousAsync(HttpContext context)
-    {
-        ArgumentNullException.ThrowIfNull(context);
-        return _admission.ThrottleAsync(context, tenant: null);
-    }
-
-    /// <summary>Writes a change to the audit log, with the request's method, path and status.</summary>
-    /// <remarks>Use it for your application's own changes. Iridium's operations record theirs themselves.</remarks>
-    /// <param name="context">The request.</param>
-    /// <param name="caller">The result of <see cref="AuthorizeAsync"/>.</param>
-    /// <param name="detail">What changed, if the path does not say.</param>
-    public void LogChange(HttpContext context, IridiumCaller caller, string? detail = null)
-    {
-        ArgumentNullException.ThrowIfNull(context);
-        ArgumentNullException.ThrowIfNull(caller);
-        var request = new RequestAudit(_gate.Audit, context, caller);
-        _gate.Audit.Record(request.Scope, caller.Tenant, $"{context.Response.StatusCode} {detail}".TrimEnd());
-    }
+    public Task ThrottleAnonymousAsync(HttpContext context) => _admission.ThrottleAsync(context, tenant: null);
 
     /// <summary>Writes to the audit log that a request without an identity was forbidden.</summary>
-    internal void LogRefusal(HttpContext context, string reason) =>
+    public void LogRefusal(HttpContext context, string reason) =>
         new RequestAudit(_gate.Audit, context, caller: null).Reject(ApiProblem.Forbidden(reason));
 }
 
 /// <summary>The sender of an admitted request.</summary>
-public sealed record IridiumCaller
+/// <param name="Name">The user's or token's name.</param>
+/// <param name="Roles">Its roles. <see cref="IridiumRoles.Admin"/> includes the others.</param>
+/// <param name="Tenant">The tenant that the request was admitted for.</param>
+/// <param name="BoundTenants">The tenants that it is bound to; empty if it can access all, and the cluster.</param>
+internal sealed record IridiumCaller(
+    string Name,
+    IridiumRoles Roles,
+    string Tenant,
+    ImmutableArray<string> BoundTenants
+)
 {
-    /// <summary>Creates an identity.</summary>
-    public IridiumCaller(string name, IridiumRoles roles, string tenant, ImmutableArray<string> boundTenants) =>
-        (Name, Roles, Tenant, BoundTenants) = (name, roles, tenant, boundTenants);
-
-    /// <summary>The user's or token's name.</summary>
-    public string Name { get; init; }
-
-    /// <summary>Its roles. <see cref="IridiumRoles.Admin"/> includes the others.</summary>
-    public IridiumRoles Roles { get; init; }
-
-    /// <summary>The tenant that the request was admitted for.</summary>
-    public string Tenant { get; init; }
-
-    /// <summary>The tenants that the identity is bound to; empty if it can access all, and the cluster.</summary>
-    public ImmutableArray<string> BoundTenants { get; init; }
-
     /// <summary>Null unless it has presented one of Iridium's tokens.</summary>
-    internal AccessToken? Token { get; init; }
+    public AccessToken? Token { get; init; }
 
     /// <summary>Whether it has no credentials, because the API needs none yet.</summary>
-    internal bool IsAnonymous { get; init; }
+    public bool IsAnonymous { get; init; }
 
     /// <summary>Whether its claims name neither a tenant nor all tenants. Such a caller is never admitted.</summary>
-    internal bool HasNoTenant { get; init; }
+    public bool HasNoTenant { get; init; }
 
-    internal bool IsBound => !BoundTenants.IsEmpty;
+    public bool IsBound => !BoundTenants.IsEmpty;
 
-    internal bool HasAny(IridiumRoles roles) => (Roles & (roles | IridiumRoles.Admin)) != 0;
+    public bool HasAny(IridiumRoles roles) => (Roles & (roles | IridiumRoles.Admin)) != 0;
 
-    internal bool CanAccess(string tenant) => !IsBound || BoundTenants.Contains(tenant);
+    public bool CanAccess(string tenant) => !IsBound || BoundTenants.Contains(tenant);
 }

@@ -96,6 +96,34 @@ public static partial class IridiumWebExtensions
         return builder;
     }
 
+    /// <summary>
+    /// Serves a request with a permit of its tenant, and charges the tenant for the node's CPU time, the reads of the
+    /// store, the body and the response. It checks no permissions.
+    /// </summary>
+    /// <param name="context">The request, whose body has not been read.</param>
+    /// <param name="tenant">
+    /// The tenant that is charged; <see langword="null"/> for an operator's request about the cluster.
+    /// </param>
+    /// <param name="maxBodyBytes">The size that the body can have. It is read into memory first.</param>
+    /// <param name="serve">Writes the whole response.</param>
+    /// <param name="isCostly">Whether the request compiles, replays or renders, so that only a few run at once.</param>
+    /// <exception cref="BadHttpRequestException">
+    /// The request is rejected with the exception's status code. If it is over a limit, the response's header
+    /// <c>Iridium-Limit</c> has the limit's name.
+    /// </exception>
+    public static Task AdmitToIridiumAsync(
+        this HttpContext context,
+        string? tenant,
+        int maxBodyBytes,
+        Func<Task> serve,
+        bool isCostly = false
+    )
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        ArgumentNullException.ThrowIfNull(serve);
+        return new IridiumAccess(context.RequestServices).AdmitAsync(context, tenant, maxBodyBytes, serve, isCostly);
+    }
+
     /// <summary>Exempts a route without a token from the application's policies for authorization and CORS.</summary>
     private static void OpenToAnyone(IEndpointConventionBuilder endpoint, ApiRoute route)
     {

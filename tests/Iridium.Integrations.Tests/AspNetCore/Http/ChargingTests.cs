@@ -85,8 +85,12 @@ public sealed class ChargingTests
         new TestApplication().RunAsync(async app =>
         {
             using var left = new CancellationTokenSource();
-            var context = new DefaultHttpContext { RequestAborted = left.Token };
-            Task waiting = new IridiumAccess(app.Application.Services).AdmitAsync(context, "default", 1, () =>
+            var context = new DefaultHttpContext
+            {
+                RequestAborted = left.Token,
+                RequestServices = app.Application.Services,
+            };
+            Task waiting = context.AdmitToIridiumAsync("default", 1, () =>
             {
                 RequestMeter.Current!.ReleasePermit();
                 return Task.Delay(Timeout.Infinite, context.RequestAborted);
