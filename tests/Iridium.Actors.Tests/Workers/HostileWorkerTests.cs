@@ -30,6 +30,12 @@ public sealed class HostileWorkerTests
                 "invalid call",
                 Add(new ProgramEffect.Send(1, "a\0b", new Invoke("add", One, CallMode.OneWay), 0, new(0, false)))
             ),
+            // These two would make a transmitter throw, and so fail the requests of other tenants.
+            (
+                "invalid call",
+                Add(new ProgramEffect.Send(0, "counter/a", new Invoke("add", One, CallMode.OneWay), 0, new(0, false)))
+            ),
+            ("only a node can give", Add(new ProgramEffect.Respond(1, 1, new Busy("") { IsSuspended = true }))),
             (
                 "had not been offered",
                 Change(result =>

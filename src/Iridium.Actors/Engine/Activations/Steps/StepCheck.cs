@@ -164,8 +164,10 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
             (long)(text?.Length ?? 0)
         );
 
+    /// <remarks>Tenants share a transmitter, which would fail all their requests for a call without a number.</remarks>
     private static bool IsPlain(ProgramEffect.Send send) =>
-        send.Invoke
+        send.Number > 0
+        && send.Invoke
             is { Mode: CallMode.Call or CallMode.OneWay, IdempotencyKey: null, DelayMilliseconds: 0, Event: null }
         && IsProgram(send.Program)
         && IsText(send.Invoke.Function)
@@ -245,6 +247,8 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
                 "it acts before its first commit",
             ProgramEffect.Print print => Check(print.Chunk),
             ProgramEffect.Send send when !IsPlain(send) => "it sends an invalid call",
+            ProgramEffect.Respond { Response: Busy { IsSuspended: true } } =>
+                "it gives a reply that only a node can give",
             ProgramEffect.CallHost { Request: HostCallRequest.Start, Module: null } => "it starts an unknown module",
             _ => null,
         };
