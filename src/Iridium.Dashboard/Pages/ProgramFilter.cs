@@ -3,7 +3,7 @@ namespace Iridium.Dashboard.Pages;
 /// <summary>The parameters of an address that select programs, for a list or a batch.</summary>
 internal sealed class ProgramFilter(Visit visit)
 {
-    private static readonly string[] Names =
+    public static readonly string[] Names =
     [
         "deployment",
         "version",

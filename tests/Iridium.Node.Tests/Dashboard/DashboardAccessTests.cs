@@ -67,6 +67,7 @@ public sealed class DashboardAccessTests(DashboardHost host)
     [InlineData("ops/ui/terminate?name=notes/of-acme", "operate", HttpStatusCode.Forbidden)]
     [InlineData("ops/ui/restore?name=notes/of-acme", "operate", HttpStatusCode.Forbidden)]
     [InlineData("ops/ui/start-batch?do=Delete&deployment=notes", "operate", HttpStatusCode.Forbidden)]
+    [InlineData("ops/ui/start-batch?do=Dismiss&deployment=notes&where=False", "operate", HttpStatusCode.BadRequest)]
     public async Task A_change_needs_its_role(string action, string role, HttpStatusCode expected)
     {
         using HttpClient client = await LogInAsync(role);
@@ -405,12 +406,12 @@ public sealed class DashboardAccessTests(DashboardHost host)
         using HttpClient client = await LogInAsync("admin");
         (string Page, string Parameters)[] pages =
         [
-            ("programs?", "tenant prefix after deployment version status waiting label failure since where show"),
+            ("programs?", "tenant prefix after deployment version status waiting label failure since"),
             ("?", "since scope"),
             ("failures?", "since deployment skip"),
             ("failure?", "id"),
             ("job?", "id"),
-            ("batch?do=Call&deployment=notes&function=write&", "do deployment function arguments program where"),
+            ("batch?do=Call&deployment=notes&function=write&", "do deployment function arguments program"),
             ("program?name=notes/of-acme&", "name node skip output"),
             ("variables?name=notes/of-acme&", "path frame offset at"),
             ("debug?name=notes/of-acme&do=change&path=text&", "path frame at end break"),

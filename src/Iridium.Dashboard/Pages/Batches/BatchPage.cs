@@ -122,6 +122,10 @@ internal static class BatchPage
                 "A batch needs an action and a deployment. Start from the list of programs."
             );
         visit.RequireRoleFor(action);
+        // If a filter were ignored, the batch would act on more programs than its author has meant.
+        string[] known = [.. ProgramFilter.Names, "do", "program", "function", "arguments", "repeat", "tenant", "view"];
+        if (visit.Context.Request.Query.Keys.Except(known).FirstOrDefault() is { } unknown)
+            throw new BadHttpRequestException($"A batch has no filter '{unknown}'. Start from the list of programs.");
         string[] selected = [.. visit.Context.Request.Query["program"].OfType<string>()];
         if (ProgramActions.JsonOrText(visit.Text("arguments") ?? "[]") is not JsonArray arguments)
             throw new BadHttpRequestException("The arguments must be a JSON array, such as [\"tea\", 2].");
