@@ -271,6 +271,6 @@ public interface IIridiumAdmin : IIridiumClient
     /// <summary>Lets the tenant run after its import, or calls its move off. Its missed timers fire.</summary>
     /// <param name="cancellationToken">Stops waiting for the store.</param>
     /// <returns>The number of programs that were resumed.</returns>
-    /// <exception cref="ProgramNotFoundException">There is no such tenant.</exception>
+    /// <exception cref="ProgramNotFoundException">The tenant has no data, or its import is not complete.</exception>
     Task<long> ResumeImportedAsync(CancellationToken cancellationToken = default);
 }

@@ -329,6 +329,25 @@ public sealed class ImportTests : IAsyncLifetime
     }
 
     [Trait("Category", "Long")]
+    /// <summary>A script that moves a tenant deletes the source once the target has been resumed.</summary>
+    [Fact]
+    public async Task A_tenant_with_limits_is_not_resumed_or_exported_before_its_import_is_complete()
+    {
+        await _node.Tenants.SetLimitsAsync("default", new TenantLimits { MaxPrograms = 2 * Many });
+        byte[] archive = await ArchiveFiles.ForgeAsync(await ManyAsync(Many));
+        var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
+        await pipe.Writer.WriteAsync(archive.AsMemory(..^1));
+        Task import = _node.Client.ImportAsync(pipe.Reader.AsStream());
+        await TestNode.Until(() => _store.Count("iridium_program") > Many / 2);
+
+        await Assert.ThrowsAsync<ProgramNotFoundException>(() => _node.Client.ResumeImportedAsync());
+        await Assert.ThrowsAsync<ProgramSuspendedException>(() => _node.Client.ExportAsync(Stream.Null));
+
+        await pipe.Writer.CompleteAsync();
+        await Assert.ThrowsAsync<InvalidArchiveException>(() => import);
+        await Assert.ThrowsAsync<ProgramNotFoundException>(() => _node.Client.ResumeImportedAsync());
+    }
+
     [Fact]
     public async Task An_import_is_invisible_until_its_end_and_is_removed_if_its_node_dies()
     {

@@ -76,9 +76,11 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
             await RefreshAsync().ConfigureAwait(false);
             return count;
         }
-        // A script that moves a tenant must not go on to delete the source after a misspelled name.
-        return await store.Tenants.FindAsync(tenant).ConfigureAwait(false) is null
-            ? throw new ProgramNotFoundException($"There is no tenant '{tenant}'.")
+        // A script that moves a tenant must not go on to delete the source after a misspelled name or a failed import.
+        return await new ImportTable(store.Database).IsAbsentAsync(tenant).ConfigureAwait(false)
+            ? throw new ProgramNotFoundException(
+                $"There is no tenant '{tenant}' to resume. Check its name, and that its import has completed."
+            )
             : 0;
     }
 

@@ -71,6 +71,7 @@ internal sealed class Exporter(
         Names.ValidateTenant(tenant, nameof(tenant));
         if (options.Program is not null)
             return options.Move ? throw new ArgumentException("Only a whole tenant can move.", nameof(options)) : 1;
+        await new ImportTable(store.Database).RequireNoneAsync(tenant).ConfigureAwait(false);
         return (await store.Tenants.FindAsync(tenant).ConfigureAwait(false))?.Usage.Programs
             ?? throw new ProgramNotFoundException($"There is no tenant '{tenant}'.");
     }

@@ -38,6 +38,18 @@ internal sealed class ImportTable(SqlDatabase database)
             throw new ProgramSuspendedException($"Tenant {tenant} is being imported. Repeat this when that has ended.");
     }
 
+    /// <inheritdoc cref="RequireNoneAsync(SqlTransaction, string)" path="/exception"/>
+    public Task RequireNoneAsync(string tenant) =>
+        database.ReadAsync(async transaction =>
+        {
+            await RequireNoneAsync(transaction, tenant);
+            return true;
+        });
+
+    /// <summary>Whether a tenant counts as absent: no deployment, program or event of it is visible.</summary>
+    public Task<bool> IsAbsentAsync(string tenant) =>
+        database.ReadAsync(async transaction => await FindDataAsync(transaction, TenantTable.IdOf(tenant)) is null);
+
     /// <summary>Registers an import. It waits for an earlier one of the tenant until that would have expired.</summary>
     /// <returns>The tenant's id.</returns>
     /// <exception cref="ProgramRejectedException">The tenant exists, or another import of it is running.</exception>
@@ -127,7 +139,11 @@ internal sealed class ImportTable(SqlDatabase database)
         SqlText claim = $"UPDATE iridium_tenant SET is_importing = TRUE WHERE id = {locked} AND NOT is_importing";
         if (await transaction.ExecuteAsync(claim) == 0)
             return null;
-        await RequireEmptyAsync(transaction, locked, tenant);
+        if (await FindDataAsync(transaction, $"{locked}") is { } kind)
+            throw new ProgramRejectedException(
+                $"The tenant {tenant} exists already, and has {kind}s. Nothing was imported. Import the archive "
+                    + $"under another name, or run `iridium tenants delete {tenant}` first."
+            );
         transaction.Add(
             $"""
             INSERT INTO iridium_pause (tenant, id, scope, reason, renewed_at)
@@ -141,17 +157,16 @@ internal sealed class ImportTable(SqlDatabase database)
         return locked;
     }
 
-    private static async ValueTask RequireEmptyAsync(SqlTransaction transaction, long id, string tenant)
+    /// <returns>A kind of data that the tenant has; null if it has none.</returns>
+    private static async ValueTask<string?> FindDataAsync(SqlTransaction transaction, SqlText tenantId)
     {
         foreach (string kind in (string[])["deployment", "program", "event"])
         {
-            SqlText any = $"SELECT 1 FROM {SqlText.Raw($"iridium_{kind}")} WHERE tenant = {id} LIMIT 1";
+            SqlText any = $"SELECT 1 FROM {SqlText.Raw($"iridium_{kind}")} WHERE tenant = {tenantId} LIMIT 1";
             if (await transaction.FindAsync<bool>(any))
-                throw new ProgramRejectedException(
-                    $"The tenant {tenant} exists already, and has {kind}s. Nothing was imported. Import the archive "
-                        + $"under another name, or run `iridium tenants delete {tenant}` first."
-                );
+                return kind;
         }
+        return null;
     }
 
     /// <summary>Removes the tenant that a failed import has added, unless a script has used it meanwhile.</summary>
