@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Text.Json;
-using Iridium.Palladium.Library;
 using Iridium.Palladium.Signatures;
 using Iridium.Vm.Image;
 using Iridium.Vm.Values;

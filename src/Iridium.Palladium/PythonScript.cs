@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Iridium.Palladium.Code;
 using Iridium.Palladium.Errors;
-using Iridium.Palladium.Library;
 using Iridium.Vm.Image;
 
 namespace Iridium.Palladium;

@@ -1,4 +1,3 @@
-using Iridium.Actors.Engine.Membership;
 using Iridium.Actors.Engine.Protocol;
 
 namespace Iridium.Actors;

@@ -1,4 +1,3 @@
-using Iridium.Actors.Engine.Protocol;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.Client;

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Unicode;
-using Iridium.Actors;
 using Iridium.AspNetCore.Responses;
 
 namespace Iridium.AspNetCore.Http;

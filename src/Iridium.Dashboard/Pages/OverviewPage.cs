@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Iridium.Actors.Engine.Protocol;
-using Iridium.Actors.Engine.Tenants;
 using Iridium.Palladium.Errors;
 using static Iridium.Dashboard.Pages.Parts;
 

@@ -1,5 +1,4 @@
 using Iridium.Actors.Engine.Protocol;
-using Iridium.Actors.Engine.Tenants;
 
 namespace Iridium.Dashboard.Web;
 

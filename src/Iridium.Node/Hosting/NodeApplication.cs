@@ -12,7 +12,6 @@ using Iridium.Node.Terminal;
 using Iridium.Runtime.Confinement;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using Serilog;
 
 namespace Iridium.Node.Hosting;

@@ -4,7 +4,6 @@ using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Cluster;
 using Iridium.Actors;
-using Iridium.Actors.Engine.Membership;
 using Iridium.Actors.Engine.Protocol;
 using Iridium.Node.Demo;
 using Iridium.Node.Endpoints;

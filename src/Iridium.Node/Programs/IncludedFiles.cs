@@ -1,4 +1,3 @@
-using Iridium.Node.Shell;
 using Iridium.Vm.Assembly;
 
 namespace Iridium.Node.Programs;

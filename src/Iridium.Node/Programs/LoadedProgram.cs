@@ -3,7 +3,6 @@ using Iridium.Node.Shell;
 using Iridium.Node.Text;
 using Iridium.Palladium;
 using Iridium.Palladium.Errors;
-using Iridium.Palladium.Library;
 using Iridium.Vm.Assembly;
 using Iridium.Vm.Image;
 using Limits = Iridium.Vm.Isa.Limits;

@@ -1,9 +1,6 @@
-using Iridium.Actors;
 using Iridium.Node.Options;
-using Iridium.Node.Shell;
 using Iridium.Palladium;
 using Iridium.Palladium.Code;
-using Iridium.Vm.Assembly;
 using Iridium.Vm.Image;
 
 namespace Iridium.Node.Programs;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Akka.Configuration;
@@ -10,7 +9,6 @@ using Iridium.Node.Text;
 using Iridium.Palladium;
 using Iridium.Runtime.Prompt;
 using Iridium.Vm.Execution;
-using Iridium.Vm.Image;
 using Iridium.Vm.Jit;
 using Iridium.Vm.Values;
 using Limits = Iridium.Vm.Isa.Limits;

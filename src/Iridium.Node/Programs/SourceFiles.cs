@@ -1,10 +1,7 @@
-using Iridium.Actors;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
 using Iridium.Node.Terminal;
 using Iridium.Palladium;
-using Iridium.Vm.Assembly;
-using Iridium.Vm.Image;
 
 namespace Iridium.Node.Programs;
 

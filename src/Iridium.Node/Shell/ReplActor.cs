@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using Iridium.Actors;
-using Iridium.Actors.Engine.Membership;
 using Iridium.Actors.Engine.Protocol;
 using Iridium.Node.Options;
 using Iridium.Node.Text;

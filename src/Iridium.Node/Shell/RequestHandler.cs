@@ -2,7 +2,6 @@ using System.Globalization;
 using Iridium.Actors;
 using Iridium.Actors.Engine.Diagnostics;
 using Iridium.Node.Options;
-using Iridium.Palladium;
 
 namespace Iridium.Node.Shell;
 

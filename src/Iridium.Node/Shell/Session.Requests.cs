@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Iridium.Actors;
-using Iridium.Node.Options;
 using Iridium.Node.Text;
 using Iridium.Palladium.Errors;
 using Iridium.Vm.Assembly;

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Iridium.Actors;
-using Iridium.Actors.Engine.Membership;
 using Iridium.Actors.Engine.Protocol;
 using Iridium.Node.Options;
 using Iridium.Node.Text;

@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace Iridium.Node.Terminal;
 
 /// <summary>Maps console keys to editing commands, as in readline.</summary>

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using Iridium.Node.Options;
 using Iridium.Node.Text;
 
 namespace Iridium.Node.Terminal;

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Text;
-using Iridium.Node.Options;
 using Iridium.Node.Shell;
 using Iridium.Node.Text;
 

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Iridium.Palladium.Errors;
 using Iridium.Palladium.Syntax;
 using Iridium.Vm.Isa;
 

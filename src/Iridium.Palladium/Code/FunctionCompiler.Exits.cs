@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Iridium.Palladium.Syntax;
 using Iridium.Vm.Isa;
 using Iridium.Vm.Values;

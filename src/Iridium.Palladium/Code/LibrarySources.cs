@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Reflection;
 using Iridium.Palladium.Errors;
-using Iridium.Palladium.Library;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Code;

@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using System.Text.Unicode;
-using Iridium.Palladium.Library;
 using Iridium.Palladium.Library.Modules;
 using Iridium.Vm.Image;
 using Iridium.Vm.Values;

@@ -1,10 +1,8 @@
 using System.Collections.Immutable;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Library;
-using Iridium.Palladium.Library.Modules;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Palladium.Names;
-using Iridium.Palladium.Syntax;
 using Iridium.Vm.Image;
 using Iridium.Vm.Values;
 

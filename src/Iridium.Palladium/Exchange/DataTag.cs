@@ -1,5 +1,4 @@
 using System.Collections.Frozen;
-using Iridium.Palladium.Library;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Exchange;

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Iridium.Palladium.Code;
 using Iridium.Palladium.Errors;
-using Iridium.Palladium.Library;
 using Iridium.Palladium.Names;
 using Iridium.Palladium.Syntax;
 using Iridium.Vm.Image;

@@ -1,7 +1,5 @@
-using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Execution;
 using Iridium.Vm.Execution;
-using Iridium.Vm.Values;
 
 namespace Iridium.Runtime.Debugger;
 

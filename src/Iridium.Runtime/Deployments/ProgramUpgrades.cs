@@ -1,13 +1,11 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
-using Google.Protobuf;
 using Iridium.Palladium;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Linkage;
 using Iridium.Palladium.Upgrades;
 using Iridium.Runtime.Execution;
-using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
 using Iridium.Vm.Values;
 

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Iridium.Palladium.Code;
-using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Linkage;
 using Iridium.Runtime.Deployments;
 using Iridium.Vm.Image;

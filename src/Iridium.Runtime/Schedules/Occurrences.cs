@@ -1,4 +1,3 @@
-using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Runtime.Execution;
 

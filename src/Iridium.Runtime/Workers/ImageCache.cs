@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using BitFaster.Caching.Lru;
 using Iridium.Palladium;
-using Iridium.Palladium.Library;
 using Iridium.Palladium.Queries;
 using Iridium.Runtime.Deployments;
 using Iridium.Runtime.Execution;

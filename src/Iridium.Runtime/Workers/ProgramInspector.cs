@@ -1,7 +1,6 @@
 using Iridium.Runtime.Debugger;
 using Iridium.Runtime.Execution;
 using Iridium.Runtime.Protocol;
-using Iridium.Vm.Execution;
 
 namespace Iridium.Runtime.Workers;
 

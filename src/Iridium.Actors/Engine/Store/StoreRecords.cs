@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Iridium.Actors.Features.Deployments;
 using Iridium.Actors.Features.Events;
 using Iridium.Actors.Features.Failures;

@@ -4,7 +4,6 @@ using Iridium.Actors.Client;
 using Iridium.Actors.Engine.Activations;
 using Iridium.Actors.Engine.Diagnostics;
 using Iridium.Actors.Engine.Node;
-using Iridium.Actors.Engine.Protocol;
 using Iridium.Actors.Engine.Routing;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Tenants;

@@ -1,6 +1,5 @@
 using Iridium.Actors.Engine.Store;
 using Iridium.Palladium.Exchange;
-using Iridium.Runtime;
 using Iridium.Runtime.Events;
 using Iridium.Runtime.Runs;
 

@@ -3,7 +3,6 @@ using System.IO.Compression;
 using System.IO.Hashing;
 using Google.Protobuf;
 using Iridium.Actors.Engine.Store;
-using Iridium.Runtime;
 
 namespace Iridium.Actors.Features.Events;
 

@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Store.Sql;
-using Iridium.Runtime;
 using Iridium.Runtime.Runs;
 
 namespace Iridium.Actors.Features.Events;

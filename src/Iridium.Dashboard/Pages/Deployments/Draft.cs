@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Iridium.Palladium;
 using Iridium.Vm.Image;
 
 namespace Iridium.Dashboard.Pages;

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Iridium.Actors;
 using Iridium.Actors.Features.Contracts;
 using Iridium.Node.Options;
 

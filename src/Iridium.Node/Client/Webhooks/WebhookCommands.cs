@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Iridium.Actors;
 using Iridium.Actors.Features.Webhooks;
-using Iridium.AspNetCore.Routes;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Client;

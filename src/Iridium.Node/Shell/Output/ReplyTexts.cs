@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Iridium.Actors;
-using Iridium.Actors.Engine.Protocol;
 using Iridium.Node.Text;
 using Iridium.Palladium;
 

@@ -1,5 +1,4 @@
 using Iridium.Actors;
-using Iridium.Actors.Engine.Membership;
 using Iridium.Actors.Engine.Protocol;
 using Iridium.Node.Text;
 using Iridium.Vm.Execution;

@@ -1,5 +1,3 @@
-using Iridium.Vm.Values;
-
 namespace Iridium.Palladium.Library.Arithmetic;
 
 /// <summary><c>exp</c>, <c>log</c>, <c>pow</c> and related functions, correctly rounded on every machine.</summary>

@@ -1,5 +1,3 @@
-using Iridium.Vm.Values;
-
 namespace Iridium.Palladium.Library.Arithmetic;
 
 /// <summary>The gamma and error functions.</summary>

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 

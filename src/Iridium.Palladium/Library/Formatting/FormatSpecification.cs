@@ -1,5 +1,4 @@
 using System.Globalization;
-using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Formatting;
 

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Iridium.Actors.Engine.Diagnostics;
-using Iridium.Actors.Engine.Protocol;
 using Iridium.Actors.Engine.Routing;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Tenants;

@@ -1,5 +1,4 @@
 using Iridium.Actors.Engine.Membership;
-using Iridium.Actors.Engine.Protocol;
 using Iridium.Actors.Engine.Routing;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Features.Events;

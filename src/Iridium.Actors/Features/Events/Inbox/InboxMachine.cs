@@ -1,5 +1,4 @@
 using Iridium.Actors.Engine.Diagnostics;
-using Iridium.Actors.Engine.Protocol;
 
 namespace Iridium.Actors.Features.Events;
 

@@ -1,4 +1,3 @@
-using Iridium.Actors.Engine.Protocol;
 using Iridium.Palladium.Errors;
 
 namespace Iridium.Actors.Features.Events;

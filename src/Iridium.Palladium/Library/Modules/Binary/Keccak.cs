@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Numerics;
-using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Binary;
 

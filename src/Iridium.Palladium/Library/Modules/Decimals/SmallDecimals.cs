@@ -1,5 +1,4 @@
 using System.Numerics;
-using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Decimals;
 

@@ -1,5 +1,3 @@
-using Iridium.Vm.Values;
-
 namespace Iridium.Palladium.Library.Modules.Regex;
 
 /// <summary>The kind of a quantifier.</summary>

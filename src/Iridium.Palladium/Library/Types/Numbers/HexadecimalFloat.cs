@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Numerics;
-using Iridium.Palladium.Library.Formatting;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
