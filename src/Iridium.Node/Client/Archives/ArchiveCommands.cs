@@ -180,7 +180,7 @@ internal static class ArchiveCommands
     {
         string caution = import.Archive.IsMove
             ? ""
-            : "\nThe export did not suspend the originals. Make sure that they no longer run.";
+            : "\nThe export did not suspend the originals. If you resume this copy while they run, both act.";
         string programs = ClientSession.Count(import.Archive.Programs, "program");
         string omissions = string.Concat(import.Omissions.Select(omission => $"\nLeft out: {omission}"));
         return $"Imported {programs} into the tenant {import.Tenant}, suspended.{caution}{omissions}\n"
