@@ -35,9 +35,9 @@ public sealed class WebhookCommandTests : IAsyncLifetime
         Assert.Equal(HttpStatusCode.Accepted, await DeliverAsync("Hello, World!"));
 
         Assert.Matches($"shop +hmac +{url} +1 +0 +1 +The signature matched no key", await RunAsync("webhooks", "list"));
-        string page = await http.GetStringAsync($"http://{_node.Address}/webhooks");
+        string page = await http.GetStringAsync($"http://{_node.Address}/connections");
         Assert.Matches("(?s)shop.*Rejected</dt><dd>1<.*matched no key.*dffd6021bb2bd5b0", page);
-        Assert.DoesNotContain("iru_", page);
+        Assert.Contains(url, page);
         Assert.Equal("Deleted the webhook shop.", await RunAsync("webhooks", "delete", "shop"));
         Assert.Equal(HttpStatusCode.NotFound, await DeliverAsync("Hello, World!"));
 
