@@ -79,7 +79,9 @@ internal sealed class Ticket(Simulation world, ProgramId instance, string name, 
         for (TimeSpan calmSince = Now; ; await world.Timeline.DelayAsync(TimeSpan.FromMilliseconds(400)))
         {
             CheckEffects();
-            if (Model.TrySettle(ReadFacts(), Now) && !(awaitsTimers && Model.States.Exists(HasLiveTimer)))
+            // A handler that started before a deploy looks queued until its first commit has arrived.
+            bool isCurrent = !world.Store.HasHangingWrite;
+            if (isCurrent && Model.TrySettle(ReadFacts(), Now) && !(awaitsTimers && Model.States.Exists(HasLiveTimer)))
                 return;
             if (!world.FaultsOver.IsCompleted)
                 calmSince = Now;

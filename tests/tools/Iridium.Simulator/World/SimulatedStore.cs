@@ -23,6 +23,7 @@ internal sealed class SimulatedStore : IDisposable
     private readonly List<(TimeSpan BackupAt, TimeSpan RestoredAt)> _rewinds = [];
     private readonly List<(TimeSpan BeganAt, TimeSpan EndedAt)> _longOutages = [];
     private readonly List<(SimulatedNode Node, Task Reply)> _writes = [];
+    private readonly List<(SimulatedNode Node, Task Reply)> _hanging = [];
     private TimeSpan _outageChangedAt;
     private SimulatedNode? _writer;
     private TimeSpan _backupAt;
@@ -97,6 +98,12 @@ internal sealed class SimulatedStore : IDisposable
     public TimeSpan ClockError { get; set; }
 
     public long Transactions { get; private set; }
+
+    /// <summary>Whether a node that can reach the store waits for a lost write, with other commits behind it.</summary>
+    public bool HasHangingWrite =>
+        _hanging.Exists(one =>
+            !one.Reply.IsCompleted && one.Node is { StoreOutage: Outage.None, Process.HasEnded: false }
+        );
 
     private DateTimeOffset Now => SimulatedProcess.Origin + _timeline.Now + ClockError;
 
@@ -280,7 +287,7 @@ internal sealed class SimulatedStore : IDisposable
         if (outage == Outage.Refused || _random.Chance(FaultRate))
             Fail(Latency(), new IOException("the connection was refused"));
         else if (outage == Outage.Silent)
-            Fail(_random.Between(5, MaxSilence.TotalSeconds), new TimeoutException());
+            Hang(_random.Between(5, MaxSilence.TotalSeconds));
         else if (_random.Chance(FaultRate))
             RunLate();
         else
@@ -289,11 +296,19 @@ internal sealed class SimulatedStore : IDisposable
 
         void Fail(TimeSpan delay, Exception error) => node.Process.Post(delay, () => reply.TrySetException(error));
 
+        void Hang(TimeSpan timeout)
+        {
+            _hanging.RemoveAll(one => one.Reply.IsCompleted);
+            if (isWrite)
+                _hanging.Add((node, reply.Task));
+            Fail(timeout, new TimeoutException());
+        }
+
         // The node has given up, but the request is still on its way.
         void RunLate()
         {
             TimeSpan timeout = _random.Between(0.01, 5);
-            Fail(timeout, new TimeoutException());
+            Hang(timeout);
             Send(timeout + _random.Between(0.001, 5));
         }
 
