@@ -36,7 +36,7 @@ public sealed class WebhookCommandTests : IAsyncLifetime
 
         Assert.Matches($"shop +hmac +{url} +1 +0 +1 +The signature matched no key", await RunAsync("webhooks", "list"));
         string page = await http.GetStringAsync($"http://{_node.Address}/connections");
-        Assert.Matches("(?s)shop.*Rejected</dt><dd>1<.*matched no key.*dffd6021bb2bd5b0", page);
+        Assert.Matches("(?s)shop.*Rejected</dt><dd>1<.*matched no secret.*dffd6021bb2bd5b0", page);
         Assert.Contains(url, page);
         Assert.Equal("Deleted the webhook shop.", await RunAsync("webhooks", "delete", "shop"));
         Assert.Equal(HttpStatusCode.NotFound, await DeliverAsync("Hello, World!"));
