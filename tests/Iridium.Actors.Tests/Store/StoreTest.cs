@@ -7,7 +7,6 @@ namespace Iridium.Actors.Tests.Store;
 /// <summary>
 /// The base of the store's contract tests, which run on SQLite, and on PostgreSQL under <c>scripts/postgres</c>.
 /// </summary>
-[Trait("Contract", "Store")]
 public abstract class StoreTest : IAsyncLifetime
 {
     protected const string Tenant = "acme";
