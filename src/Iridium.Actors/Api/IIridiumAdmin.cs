@@ -155,7 +155,7 @@ public interface IIridiumAdmin : IIridiumClient
     /// The existing script cannot be upgraded to the changed source.
     /// </exception>
     /// <exception cref="NodeUnavailableException">The requested node is not a reachable member.</exception>
-    /// <exception cref="QuotaExceededException">The tenant has reached its limit of programs.</exception>
+    /// <exception cref="QuotaExceededException">The tenant stores too much.</exception>
     Task<IProgramAdmin> SpawnAsync(
         ProgramSource source,
         SpawnOptions? options = null,

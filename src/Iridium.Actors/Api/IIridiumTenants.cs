@@ -159,12 +159,6 @@ public interface IIridiumTenants
 public sealed record TenantLimits
 {
     /// <summary>
-    /// Named programs in the cluster that have not ended. The default is
-    /// <see cref="LimitOptions.MaxProgramsPerTenant"/>, and no limit for the default tenant.
-    /// </summary>
-    public long? MaxPrograms { get; init; }
-
-    /// <summary>
     /// Bytes of the tenant's code, state, results and unfinished work. Above it, calls and events are rejected, and a
     /// reserve lets the tenant finish its work and deploy a fix. The default is
     /// <see cref="LimitOptions.MaxStoredBytesPerTenant"/>, and no limit for the default tenant.

@@ -186,12 +186,6 @@ public sealed class LimitOptions
     public int MaxPendingCalls { get; set; } = 10_000;
 
     /// <summary>
-    /// The programs of one tenant in the cluster, unless the tenant has another limit. The default tenant has none.
-    /// </summary>
-    [Range(1, long.MaxValue)]
-    public long MaxProgramsPerTenant { get; set; } = 100_000;
-
-    /// <summary>
     /// The size of one tenant's code, state, results and unfinished work. Its history can take as many bytes as that. A
     /// tenant can have another limit, and the default tenant has none.
     /// </summary>

@@ -192,8 +192,7 @@ internal sealed class ClientContext(
     public async Task EvictAsync(string tenant, INodeRequest evict, CancellationToken cancellationToken)
     {
         await AnnounceAsync(tenant, evict, cancellationToken).ConfigureAwait(false);
-        accessor.Current!.Inbox.OfferRoom(tenant);
-        await accessor.Current.Inbox.DeliverNoticesAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
+        await accessor.Current!.Inbox.DeliverNoticesAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <exception cref="PayloadTooLargeException">The arguments exceed the limit.</exception>

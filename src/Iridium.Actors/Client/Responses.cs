@@ -24,7 +24,7 @@ internal static class Responses
             FailureKind.Suspended => new ProgramSuspendedException(failure.Message),
             FailureKind.IdempotencyConflict => new IdempotencyKeyConflictException(failure.Message),
             FailureKind.CallNotFound => new CallNotFoundException(failure.Message),
-            FailureKind.Quota => new QuotaExceededException(nameof(TenantLimits.MaxPrograms), failure.Message),
+            FailureKind.Quota => new QuotaExceededException(nameof(TenantLimits.MaxStoredBytes), failure.Message),
             FailureKind.NodeUnavailable => new NodeUnavailableException(failure.Message),
             FailureKind.StoreUnavailable => new StoreUnavailableException(failure.Message),
             FailureKind.InvalidArguments => new ArgumentMismatchException(failure.Message),

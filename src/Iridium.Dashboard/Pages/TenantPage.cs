@@ -103,7 +103,7 @@ internal static class TenantPage
         TenantLimits limits = tenant.EffectiveLimits;
         (string Name, long? Used, long? Limit, Func<long, string> Text)[] rows =
         [
-            ("Programs", tenant.Usage.Programs, limits.MaxPrograms, Number),
+            ("Programs", tenant.Usage.Programs, null, Number),
             ("Stored", tenant.Usage.StoredBytes, limits.MaxStoredBytes, Bytes),
             ("History", tenant.Usage.HistoryBytes, limits.MaxHistoryBytes, Bytes),
             ("Memory", null, limits.MaxMemoryBytes, Bytes),

@@ -163,7 +163,7 @@ internal sealed partial class Wording(bool isForOperator, bool isForConsole = fa
     )]
     private static partial Regex LimitOfRun();
 
-    [GeneratedRegex(@"^(\w+\(\) |its top-level |it is (being|ending))| is suspended|\(Max(Programs|StoredBytes)\)")]
+    [GeneratedRegex(@"^(\w+\(\) |its top-level |it is (being|ending))| is suspended|\(MaxStoredBytes\)")]
     private static partial Regex OwnObstacle();
 
     [GeneratedRegex(@"(?=, or |[;:.] |\.?\n|\.$| \(iridium)|(?<=\(iridium[^()]*\))")]

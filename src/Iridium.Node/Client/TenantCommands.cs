@@ -18,7 +18,7 @@ internal static partial class TenantCommands
         var name = new TextArgument("name", "The tenant's name");
         var changes = new ListArgument(
             "limits",
-            "Limits to change, such as max-programs=1000 or max-programs=default; without any, they are shown"
+            "Limits to change, such as max-stored-bytes=2GiB or max-stored-bytes=default; without any, they are shown"
         );
         var grants = new ListArgument(
             "grants",
@@ -193,7 +193,7 @@ internal static partial class TenantCommands
     private static void Apply(JsonObject limits, string change)
     {
         if (change.Split('=', 2) is not [var name, var value])
-            throw Invalid($"`{change}` has no value", "write it as max-programs=1000 or max-programs=default");
+            throw Invalid($"`{change}` has no value", "write it as max-stored-bytes=2GiB or max-stored-bytes=default");
         PropertyInfo[] known = typeof(TenantLimits).GetProperties();
         PropertyInfo limit = Array.Find(known, one =>
             one.Name.Equals(name.Replace("-", ""), StringComparison.OrdinalIgnoreCase)

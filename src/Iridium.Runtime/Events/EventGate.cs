@@ -139,13 +139,6 @@ internal sealed class EventGate(
             : DateTimeOffset.FromUnixTimeMilliseconds(_state.KeptUntil);
     }
 
-    /// <summary>Returns whether links or open failures keep an event's own instance, and none of its calls.</summary>
-    /// <param name="failures">How many it has had.</param>
-    public bool IsKept(long failures) =>
-        _isOwn
-        && inbox.Count + inbox.TaskCount == 0
-        && (failures > _state.ClosedFailures || _state.KeptUntil > clock.Now.ToUnixTimeMilliseconds());
-
     /// <summary>Returns whether a serial handler has yet to return or to reach its first wait.</summary>
     /// <remarks>
     /// A timer's call that joined the queue meanwhile would pass the backlog, and would run even if the handler failed.

@@ -185,13 +185,6 @@ internal sealed class ProgramRuntime
     public DateTimeOffset? NextWakeUpWithoutTimers =>
         Earliest(Deadlocks.NextProbe, NextDeadlineWithoutTimers) is { } next ? Journal.Clock.ToWall(next) : null;
 
-    /// <summary>Whether it is an event's own instance that only its links or a failed run keep from ending.</summary>
-    /// <remarks>With a schedule or a task, a link would let any number of instances keep working.</remarks>
-    public bool IsDormant =>
-        Host.Events.IsKept(Execution.Failures.Count)
-        && Host.Schedule.TimerCount == 0
-        && Execution.Current is not { Calls.Loop.TaskCount: > 0 };
-
     /// <summary>When an event's own instance ends: its one-time timers have fired, and its links expired.</summary>
     private DateTimeOffset? EndOfEvent =>
         Host.Events.FindEnd(Execution.Failures.Count) is { } end

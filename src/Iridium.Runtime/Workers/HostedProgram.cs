@@ -457,7 +457,6 @@ internal sealed class HostedProgram
             InputRequest = execution.InputRequest,
             NextWakeUp = _runtime.IsLive ? _runtime.NextWakeUp : null,
             AwaitsEvents = _runtime.IsLive && _runtime.AwaitsEvents(now),
-            IsDormant = _runtime.IsDormant,
             AwaitsProgramSince = _runtime.AwaitsProgramSince,
             AwaitsUnwatchedCall = _runtime.Host.Operations.PythonCalls.Any(call => !call.WakesCaller),
             LiveBytes = _liveBytes,

@@ -233,9 +233,6 @@ internal sealed record ProgramState
     /// <summary>Whether a timer that is due waits for a <see cref="Step.NextEvent"/>.</summary>
     public bool AwaitsEvents { get; init; }
 
-    /// <inheritdoc cref="ProgramRuntime.IsDormant"/>
-    public bool IsDormant { get; init; }
-
     /// <inheritdoc cref="ProgramRuntime.AwaitsProgramSince"/>
     public DateTimeOffset? AwaitsProgramSince { get; init; }
 

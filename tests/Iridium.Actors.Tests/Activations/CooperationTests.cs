@@ -38,18 +38,15 @@ public sealed class CooperationTests : IDisposable
 
     [Fact]
     [Trait("Category", "Long")]
-    public async Task A_send_waits_for_a_quota_and_one_that_has_no_recipient_is_reported()
+    public async Task A_send_that_has_no_recipient_is_reported()
     {
         await using TestTenant tenant = await TestTenant.CreateAsync();
-        await tenant.SetLimitsAsync(new TenantLimits { MaxPrograms = 1 });
         ProgramHandle sender = await tenant.DeployAsync(
             "peer",
             $"{Peer}\ndef post(name): send(instance(name, 'b').receive, 7)"
         );
 
         await sender.Call("post", "peer");
-        Assert.Equal(1, (await sender.DescribeAsync()).Pending);
-        await tenant.SetLimitsAsync(new TenantLimits());
         await sender.Call("post", "missing");
 
         ProgramDescription described = await TestNode.Until(sender, description => description.Pending == 0);

@@ -99,7 +99,7 @@ public sealed class ImportTests : IAsyncLifetime
     public async Task A_failed_import_removes_the_tenant_only_if_nothing_else_has_asked_for_it()
     {
         byte[] truncated = (await ArchiveFiles.ForgeAsync(await ManyAsync(Many)))[..^1];
-        await _node.Tenants.SetLimitsAsync("limited", new TenantLimits { MaxPrograms = Many });
+        await _node.Tenants.SetLimitsAsync("limited", new TenantLimits { MaxConcurrentJobs = 5 });
 
         foreach (string tenant in (string[])["new", "limited"])
             await Assert.ThrowsAsync<InvalidArchiveException>(() =>
@@ -202,18 +202,15 @@ public sealed class ImportTests : IAsyncLifetime
         Assert.Contains("claims 2,000,000,000 bytes", error.Message);
     }
 
-    [Theory, InlineData(Many - 1, null, "max-programs"), InlineData(null, 200_000L, "max-stored-bytes")]
-    public async Task An_archive_must_fit_the_quotas(int? programs, long? bytes, string limit)
+    [Fact]
+    public async Task An_archive_must_fit_the_quota()
     {
-        await _node.Tenants.SetLimitsAsync(
-            "default",
-            new TenantLimits { MaxPrograms = programs, MaxStoredBytes = bytes }
-        );
+        await _node.Tenants.SetLimitsAsync("default", new TenantLimits { MaxStoredBytes = 200_000 });
         byte[] archive = await ArchiveFiles.ForgeAsync(await ManyAsync(Many));
 
         var error = await Assert.ThrowsAsync<QuotaExceededException>(() => _node.Client.ImportAsync(archive));
 
-        Assert.Contains(limit, error.Message);
+        Assert.Contains("max-stored-bytes", error.Message);
         await AssertEmptyAsync();
     }
 
@@ -276,7 +273,7 @@ public sealed class ImportTests : IAsyncLifetime
     [Fact]
     public async Task A_tenant_whose_deployments_were_deleted_counts_as_absent_and_keeps_its_limits()
     {
-        await _node.Tenants.SetLimitsAsync("default", new TenantLimits { MaxPrograms = 5 });
+        await _node.Tenants.SetLimitsAsync("default", new TenantLimits { MaxConcurrentJobs = 5 });
         await (await _node.DeployAsync("counter", Sources.Counter)).Call("add", 100);
         await _node.Client.DeleteDeploymentAsync("counter");
 
@@ -284,7 +281,7 @@ public sealed class ImportTests : IAsyncLifetime
         await _node.Client.ResumeImportedAsync();
 
         Assert.Equal(4, await _node.Client.GetProgram("counter", "a").Call<int>("add", 1));
-        Assert.Equal(5, (await _node.Tenants.GetAsync("default"))!.Limits.MaxPrograms);
+        Assert.Equal(5, (await _node.Tenants.GetAsync("default"))!.Limits.MaxConcurrentJobs);
     }
 
     [Theory, InlineData(true), InlineData(false)]
@@ -333,7 +330,7 @@ public sealed class ImportTests : IAsyncLifetime
     [Fact]
     public async Task A_tenant_with_limits_is_not_resumed_or_exported_before_its_import_is_complete()
     {
-        await _node.Tenants.SetLimitsAsync("default", new TenantLimits { MaxPrograms = 2 * Many });
+        await _node.Tenants.SetLimitsAsync("default", new TenantLimits { MaxConcurrentJobs = 5 });
         byte[] archive = await ArchiveFiles.ForgeAsync(await ManyAsync(Many));
         var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
         await pipe.Writer.WriteAsync(archive.AsMemory(..^1));

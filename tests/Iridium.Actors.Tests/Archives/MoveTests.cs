@@ -49,7 +49,7 @@ public sealed class MoveTests : IDisposable
         await old.GetProgram("shop", "ada").Call("tenants");
         var unplanned = new DeployOptions { SkipPlan = true };
         await old.DeployAsync("shop", TestNode.Source($"{Shop}\nextra = 1", "shop.py"), unplanned);
-        await source.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxPrograms = 77 });
+        await source.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxConcurrentJobs = 77 });
 
         ImportSummary import = await moved.ImportAsync(await old.ExportAsync(new ExportOptions { Move = true }));
 
@@ -62,7 +62,7 @@ public sealed class MoveTests : IDisposable
             Assert.Equal(3, await client.ListProgramsAsync(suspended).CountAsync());
         }
         TenantDescription tenant = (await target.Tenants.GetAsync("globex"))!;
-        Assert.Equal((null, 3, 0), (tenant.Limits.MaxPrograms, tenant.Usage.Programs, tenant.Usage.Calls));
+        Assert.Equal((null, 3, 0), (tenant.Limits.MaxConcurrentJobs, tenant.Usage.Programs, tenant.Usage.Calls));
         Assert.Equal(2, (await moved.GetDeploymentAsync("shop"))!.Version);
 
         _time.Advance(TimeSpan.FromHours(2));

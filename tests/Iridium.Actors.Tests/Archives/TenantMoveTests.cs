@@ -231,7 +231,7 @@ public sealed class TenantMoveTests : IAsyncLifetime
         string revoked = await MakeLinkAsync();
         await _source.Tenants.RevokeLinksAsync(Tenant);
         string valid = await MakeLinkAsync();
-        await _target.Tenants.SetLimitsAsync(Tenant, new TenantLimits { MaxPrograms = 99 });
+        await _target.Tenants.SetLimitsAsync(Tenant, new TenantLimits { MaxConcurrentJobs = 99 });
         byte[] archive = await Old.ExportAsync(Move);
 
         ImportSummary import = await _target.Tenants.ImportAsync(Tenant, new MemoryStream(archive));
@@ -240,7 +240,7 @@ public sealed class TenantMoveTests : IAsyncLifetime
         Assert.Empty(import.Omissions);
         Assert.Equal(-1, archive.AsSpan().IndexOf("confidential"u8));
         TenantDescription tenant = (await _target.Tenants.GetAsync(Tenant))!;
-        Assert.Equal(new TenantLimits { MaxPrograms = 99, MaxFuelPerCall = 1L << 40 }, tenant.Limits);
+        Assert.Equal(new TenantLimits { MaxConcurrentJobs = 99, MaxFuelPerCall = 1L << 40 }, tenant.Limits);
         Assert.Equal(["example.com"], tenant.Grants.HttpHosts);
         Assert.Equal(1, _store.Count("iridium_rate_limit"));
         Assert.Equal(Tenant, (await _target.Get<IIridiumTokens>().ValidateAsync(token))!.Tenant);
@@ -345,7 +345,10 @@ public sealed class TenantMoveTests : IAsyncLifetime
     private async Task<(string Token, string WebhookPath)> ConfigureAsync()
     {
         // The fuel is above the default, so a history fits only if the limit applies to the import itself.
-        await _source.Tenants.SetLimitsAsync(Tenant, new TenantLimits { MaxPrograms = 7, MaxFuelPerCall = 1L << 40 });
+        await _source.Tenants.SetLimitsAsync(
+            Tenant,
+            new TenantLimits { MaxConcurrentJobs = 7, MaxFuelPerCall = 1L << 40 }
+        );
         await _source.Tenants.SetGrantsAsync(Tenant, new Grants { HttpHosts = ["example.com"] });
         await _source.Services.Session.Store!.RateLimits.SetAsync("crm", Tenant, new() { PerSecond = 1 }, false);
         await Old.Secrets.SetAsync(

@@ -146,48 +146,13 @@ public sealed class EventTests : EventTest
         Assert.Equal(retries ? ["1"] : [], Notes);
     }
 
-    [Theory]
-    [InlineData("end")]
-    [InlineData("deletion")]
-    [InlineData("limit")]
-    public async Task An_event_that_waits_for_room_follows_as_soon_as_there_is_some(string cause)
-    {
-        await StartNodeAsync();
-        await DeployAsync("app", "@on('go', per='subject')\ndef go(event): note(event.subject)");
-        await Host.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 1 });
-        await PublishAsync("go", null, "a");
-        await NotesAsync("a");
-        await PublishAsync("go", null, "b");
-        await PauseForGoodAsync("MaxPrograms");
-
-        await (
-            cause switch
-            {
-                "end" => Client.GetProgram("app", "a").TerminateAsync(),
-                "deletion" => Client.GetProgram("app", "a").DeleteAsync(),
-                _ => Host.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 2 }),
-            }
-        );
-
-        await NotesAsync("b");
-    }
-
     [Fact]
-    public async Task Events_wait_for_a_quota_or_a_suspension_and_ended_instances_take_no_room()
+    public async Task Events_wait_for_a_suspension()
     {
         await StartNodeAsync();
         await DeployAsync("app", "@on('go', per='subject')\ndef go(event): note(event.subject)");
-        await Host.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 1 });
-        await PublishAsync("go", null, "a");
-        await NotesAsync("a");
-        await Client.GetProgram("app", "a").TerminateAsync();
         await PublishAsync("go", null, "b");
         await NotesAsync("b");
-
-        // A successor needs room as a new instance does.
-        await PublishAsync("go", null, "a");
-        await ReasonAsync("MaxPrograms");
-        Assert.Equal(1, await Client.DiscardEventsAsync(new EventQuery { Program = "app/a" }));
 
         await Host.Tenants.SuspendAsync(ProgramId.DefaultTenant);
         await Until(Client.GetProgram("app", "b"), now => now.Node is null);

@@ -71,9 +71,7 @@ public sealed class PackedInstanceTests : EventTest
             ["publish", "commit", "commit"],
             faults.Operations.Select(one => one.Name).Where(name => name is "publish" or "commit")
         );
-        Assert.DoesNotContain(faults.Operations, one =>
-            one.Lookup is not null || one.Name is "ListWaitingForRoomAsync"
-        );
+        Assert.DoesNotContain(faults.Operations, one => one.Lookup is not null);
     }
 
     [Theory]

@@ -24,36 +24,16 @@ public sealed class RunLifetimeTests : EventTest
     [InlineData("1 / 0", RunStatus.Failed)]
     [InlineData("note('x'); 1 / 0", RunStatus.Failed)]
     [InlineData("link(ring)", RunStatus.Succeeded)]
-    public async Task Failed_runs_and_links_take_no_room(string body, RunStatus status)
+    public async Task Failed_runs_and_links_keep_their_instances(string body, RunStatus status)
     {
         await StartNodeAsync();
         await DeployAsync("app", $"from iridium import link\ndef ring(): pass\n@on('go')\ndef go(event): {body}");
-        await Host.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 1 });
 
         for (int count = 0; count < 4; count++)
             await PublishAsync("go");
 
         await RunsAsync(status, 4);
         Assert.Equal(4, Alive());
-    }
-
-    [Theory]
-    [InlineData(false, 0)]
-    [InlineData(true, 1)]
-    public async Task Only_an_operator_imports_programs_that_take_no_room(bool isOperator, int dormant)
-    {
-        await StartNodeAsync();
-        await DeployAsync("app", "@on('go')\ndef go(event): 1 / 0");
-        await PublishAsync("go");
-        await Until(() => Database.Count("iridium_program WHERE is_dormant") == 1);
-        using var archive = new MemoryStream(await Client.ExportAsync(new ExportOptions()));
-
-        if (isOperator)
-            await Host.Tenants.ImportAsync("target", archive);
-        else
-            await Client.ForTenant("target").ImportAsync(archive);
-
-        Assert.Equal(1 + dormant, Database.Count("iridium_program WHERE is_dormant"));
     }
 
     [Theory]
@@ -165,24 +145,6 @@ public sealed class RunLifetimeTests : EventTest
 
         Assert.Equal(1, await Client.ListRunsAsync(new() { Status = RunStatus.Dismissed }).CountAsync());
         await Until(async () => await Client.ListEventsAsync(new() { Type = EventNames.Recovered }).AnyAsync());
-    }
-
-    [Theory]
-    [InlineData("send(ring, after=3600)")]
-    [InlineData("link(ring); schedule(ring, every=3600)")]
-    [InlineData("link(ring); asyncio.create_task(asyncio.sleep(3600))")]
-    public async Task Timers_and_tasks_take_room(string body)
-    {
-        await StartNodeAsync();
-        const string Ring = "from iridium import link, schedule\ndef ring(): pass";
-        await DeployAsync("app", $"{Ring}\n@on('go')\nasync def go(event): {body}");
-        await Host.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 1 });
-        await PublishAsync("go");
-        await RunsAsync(RunStatus.Succeeded, 1);
-
-        await PublishAsync("go");
-
-        await ReasonAsync("MaxPrograms");
     }
 
     [Theory]

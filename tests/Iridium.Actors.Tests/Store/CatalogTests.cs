@@ -239,7 +239,7 @@ public sealed class CatalogTests : StoreTest
     {
         var limits = new TenantLimits
         {
-            MaxPrograms = 1,
+            MaxConcurrentJobs = 1,
             MaxStoredBytes = 2,
             MaxHistoryBytes = 8,
             MaxProgramMemoryBytes = 3,

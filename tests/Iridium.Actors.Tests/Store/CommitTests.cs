@@ -198,29 +198,6 @@ public sealed class CommitTests : StoreTest
     }
 
     [Fact]
-    public async Task The_limit_of_programs_is_exact_within_a_batch_and_across_nodes()
-    {
-        await CreateAsync("taken");
-        string[] names = ["taken", "a", "b", "c", "taken"];
-        CommitOutcome[] outcomes = await Task.WhenAll(
-            await QueueTogetherAsync([.. names.Select(name => Creation(NewProgram(name)) with { MaxPrograms = 3 })])
-        );
-        Assert.Equal([CommitOutcome.Fenced, CommitOutcome.Fenced], [outcomes[0], outcomes[^1]]);
-        // On PostgreSQL, a tenant's commits have two lanes, so any of the three can be the last.
-        Assert.Equal(2, outcomes.Count(outcome => outcome == CommitOutcome.Committed));
-        Assert.Contains(CommitOutcome.TooManyPrograms, outcomes);
-
-        ProgramStore[] nodes = [Store, Connect(), Connect()];
-        outcomes = await Task.WhenAll(
-            Enumerable
-                .Range(0, 60)
-                .Select(i => nodes[i % 3].CommitAsync(Creation(NewProgram($"n{i}")) with { MaxPrograms = 20 }))
-        );
-        Assert.Equal(17, outcomes.Count(outcome => outcome == CommitOutcome.Committed));
-        Assert.Equal(20, (await UsageAsync()).Programs);
-    }
-
-    [Fact]
     public async Task A_commit_that_the_database_rejects_fails_alone()
     {
         ProgramRecord[] programs = await Task.WhenAll(Enumerable.Range(0, 9).Select(i => CreateAsync($"p{i}")));

@@ -36,10 +36,7 @@ public sealed class ContentionTests : StoreTest
         await store.OpenAsync();
         ProgramCommit[] commits =
         [
-            Creation(program) with
-            {
-                MaxPrograms = 5,
-            },
+            Creation(program),
             Append(program, 2),
             Append(program, 3) with
             {
@@ -79,11 +76,11 @@ public sealed class ContentionTests : StoreTest
     {
         await CreateAsync("first");
 
-        // Another node's creation holds the origin like this while it waits for its turn at the tenant's limit.
+        // Another node's creation holds the origin like this until it commits.
         using (Database.Begin("SELECT id FROM iridium_origin FOR KEY SHARE"))
         {
-            ProgramCommit second = Creation(NewProgram("second")) with { MaxPrograms = 1 };
-            Assert.Equal(CommitOutcome.TooManyPrograms, await Store.CommitAsync(second).WaitAsync(Bound));
+            ProgramCommit second = Creation(NewProgram("first"));
+            Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(second).WaitAsync(Bound));
         }
     }
 
@@ -173,7 +170,7 @@ public sealed class ContentionTests : StoreTest
         Assert.Equal(CommitOutcome.Committed, await store.CommitAsync(Append(program, 2)));
     }
 
-    /// <summary>One node stalls with the locks of a program and of the tenant's limit. Another needs both.</summary>
+    /// <summary>One node stalls in a program's commit, and one in a creation. Another needs to write both.</summary>
     private async Task StallAsync(string location)
     {
         ProgramRecord program = await CreateAsync("p");
@@ -189,7 +186,7 @@ public sealed class ContentionTests : StoreTest
         Task[] doomed =
         [
             stalling[0].CommitAsync(Append(program, 2)),
-            stalling[1].CommitAsync(Creation(NewProgram("lost")) with { MaxPrograms = 9 }),
+            stalling[1].CommitAsync(Creation(NewProgram("lost"))),
         ];
         await stalled.WaitAsync(Bound);
         const string Stalled = """
@@ -200,7 +197,7 @@ public sealed class ContentionTests : StoreTest
 
         CommitOutcome[] outcomes = await Task.WhenAll(
                 other.CommitAsync(Activation(program, 2)),
-                other.CommitAsync(Creation(NewProgram("q")) with { MaxPrograms = 9 })
+                other.CommitAsync(Creation(NewProgram("q")))
             )
             .WaitAsync(Bound);
 

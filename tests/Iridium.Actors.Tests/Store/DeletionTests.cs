@@ -95,29 +95,6 @@ public sealed class DeletionTests : StoreTest
     }
 
     [Fact]
-    public async Task Programs_that_await_their_removal_leave_room_for_others_but_not_without_bound()
-    {
-        const int Limit = 2;
-        List<CommitOutcome> outcomes = [];
-        foreach (string name in (string[])["first", "second", "third"])
-        {
-            DeploymentRecord deployment = await DeployAsync(name);
-            for (int key = 0; key <= Limit; key++)
-                outcomes.Add(
-                    await Store.CommitAsync(
-                        Creation(NewProgram($"{name}/{key}", of: deployment)) with
-                        {
-                            MaxPrograms = Limit,
-                        }
-                    )
-                );
-            await Store.DeletionJobs.DeleteDeploymentAsync(Tenant, name, 1, Now);
-        }
-
-        Assert.Equal("++-++----", string.Concat(outcomes.Select(one => one == CommitOutcome.Committed ? '+' : '-')));
-    }
-
-    [Fact]
     public async Task A_late_step_of_a_deletion_that_the_store_has_lost_deletes_nothing()
     {
         await CreateAsync("cart/a", of: await DeployAsync("cart"));

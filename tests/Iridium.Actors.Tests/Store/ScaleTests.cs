@@ -85,31 +85,6 @@ public sealed class ScaleTests : StoreTest
         }
     }
 
-    [Fact]
-    public async Task Dormant_programs_are_listed_but_the_count_for_the_limit_does_not_read_them()
-    {
-        const int Dormant = 2000;
-        MeasuredDatabase database = Measure();
-        await using var store = new ProgramStore(database, Options, NullLogger.Instance);
-        await CreateAsync("app/1a", of: await DeployAsync("app"));
-        Database.Execute(
-            $"""
-            WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < {Dormant})
-            INSERT INTO iridium_program (instance, tenant, name, origin, created_at, epoch, status, is_dormant)
-            SELECT i, tenant, 'app/' || i, origin, created_at, epoch, status, TRUE FROM n, iridium_program
-            """
-        );
-        if (TestStore.IsPostgreSql)
-            Database.Execute("ANALYZE iridium_program");
-        var page = await store.Catalog.ListAsync(Tenant, new() { Deployment = "app", After = "app/1998" }, 3);
-        Assert.Equal(["app/1999", "app/1a", "app/2"], page.Select(program => program.Id.Name));
-
-        database.Work = 0;
-        Assert.Equal(1, await database.WriteAsync("test", write => TenantTable.LockQuotaAsync(write, Tenant, 10)));
-
-        Assert.InRange(database.Work, 1, Dormant / 2);
-    }
-
     [PostgreSqlFact]
     public async Task An_erasure_does_not_read_all_rows_of_a_tenant_that_is_newer_than_the_statistics()
     {

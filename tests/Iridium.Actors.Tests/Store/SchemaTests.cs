@@ -116,7 +116,6 @@ public sealed class SchemaTests : StoreTest
             transaction.Add($"SET LOCAL idle_in_transaction_session_timeout = 0");
             foreach (AdvisoryLock name in Enum.GetValues<AdvisoryLock>())
                 transaction.Lock(name);
-            transaction.Lock(AdvisoryLock.Quota, Tenant);
             await transaction.FlushAsync();
             return true;
         }

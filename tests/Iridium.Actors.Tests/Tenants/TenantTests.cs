@@ -97,8 +97,7 @@ public sealed class TenantTests : IDisposable
         );
         await counter.Call("work");
 
-        await tenant.SetLimitsAsync(new TenantLimits { MaxPrograms = 1, MaxFuelPerCall = 100_000 });
-        await RejectedAsync(() => tenant.Client.GetProgram("counter", "second").Call("add", 1), "MaxPrograms");
+        await tenant.SetLimitsAsync(new TenantLimits { MaxFuelPerCall = 100_000 });
         LimitException exceeded = await Assert.ThrowsAsync<LimitException>(() => counter.Call("work"));
         Assert.Equal("Fuel", exceeded.Limit);
         Assert.Equal(
@@ -300,25 +299,6 @@ public sealed class TenantTests : IDisposable
     }
 
     [Fact]
-    public async Task Unnamed_scripts_count_against_the_limit_of_programs()
-    {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
-        await node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 1 });
-        ProgramHandle first = await node.SpawnAsync("input()");
-        await TestNode.Until(() => node.Services.Memory.Programs == 1);
-
-        Assert.Contains(
-            "MaxPrograms",
-            (await Assert.ThrowsAsync<QuotaExceededException>(() => node.SpawnAsync("input()"))).Message,
-            StringComparison.Ordinal
-        );
-
-        await first.TerminateAsync();
-        await TestNode.Until(() => node.Services.Memory.Programs == 0);
-        await node.SpawnAsync("input()");
-    }
-
-    [Fact]
     [Trait("Category", "Long")]
     public async Task A_change_of_limits_does_not_start_the_programs_that_wait_for_memory()
     {
@@ -330,7 +310,7 @@ public sealed class TenantTests : IDisposable
         ProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
         Assert.IsType<Busy>(await StartUnlessBusyAsync());
 
-        await node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 100 });
+        await node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxConcurrentJobs = 100 });
 
         Assert.IsType<Busy>(await StartUnlessBusyAsync());
         await script.TerminateAsync();

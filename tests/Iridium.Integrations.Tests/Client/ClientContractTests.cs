@@ -241,11 +241,12 @@ public abstract class ClientContractTests(TestApplication node)
         var large = await Assert.ThrowsAsync<PayloadTooLargeException>(() => shop.QueryAsync<int>(new('1', 10_001)));
         Assert.Equal("MaxQueryCharacters", large.Limit);
 
-        await Tenants.SetLimitsAsync(Client.Tenant, new TenantLimits { MaxPrograms = 1 });
         await shop.CallAsync<int>("add", [1]);
+        await Tenants.SetLimitsAsync(Client.Tenant, new TenantLimits { MaxStoredBytes = 1 });
         IProgramHandle second = Client.GetProgram("shop", "second");
         var quota = await Assert.ThrowsAsync<QuotaExceededException>(() => second.CallAsync<int>("add", [1]));
-        Assert.Equal(("MaxPrograms", null), (quota.Limit, quota.RetryAfter));
+        Assert.Equal(("MaxStoredBytes", null), (quota.Limit, quota.RetryAfter));
+        await Tenants.SetLimitsAsync(Client.Tenant, new TenantLimits());
 
         await node.Client.ForTenant(Client.Tenant).GetProgram(shop.Id).TerminateAsync();
         await Assert.ThrowsAsync<ProgramEndedException>(() => shop.CallAsync<int>("add", [1]));

@@ -46,7 +46,7 @@ public sealed class BackupStories(ITestOutputHelper output) : StoreStories(outpu
         {
             await Run(api, $"token revoke {leaked.Text("token", "id")}");
             await Run(api, "delete ledger/forgotten");
-            await Run(api, "tenants limits default max-programs=7");
+            await Run(api, "tenants limits default max-concurrent-jobs=7");
             await Run(api, "deploy", File("ledger.py", $"{Ledger}\nrevision = 2"));
             await Wait.Until("the changes have taken effect", Observe, state => state == "Unauthorized NotFound 2 7");
         }
@@ -60,7 +60,7 @@ public sealed class BackupStories(ITestOutputHelper output) : StoreStories(outpu
                 .GetProperty("version");
             (await api.Get("tenants/default"))
                 .GetProperty("limits")
-                .TryGetProperty("maxPrograms", out JsonElement limit);
+                .TryGetProperty("maxConcurrentJobs", out JsonElement limit);
             return $"{access} {program} {version} {limit}";
         }
     }

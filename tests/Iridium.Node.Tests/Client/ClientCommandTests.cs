@@ -171,11 +171,11 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
         await DeployCounterAsync("--tenant", "acme", "--name", "theirs");
         (await node.RunAsync("call", "theirs", "add", "1")).Failed();
         Assert.Contains(
-            "max-programs=1\n",
-            (await node.RunAsync("tenants", "limits", "acme", "max-programs=1")).Succeeded()
+            "max-concurrent-jobs=1\n",
+            (await node.RunAsync("tenants", "limits", "acme", "max-concurrent-jobs=1")).Succeeded()
         );
         Assert.Contains(
-            "max-programs=1\n",
+            "max-concurrent-jobs=1\n",
             (await node.RunAsync("tenants", "limits", "acme", "max-calls-per-second=1000")).Succeeded()
         );
         Assert.Contains(
@@ -184,7 +184,6 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
             (await node.RunAsync("tenants", "limits", "acme")).Succeeded()
         );
         (await node.RunAsync("call", "theirs/1", "add", "1", "--tenant", "acme")).Succeeded();
-        (await node.RunAsync("call", "theirs/2", "add", "1", "--tenant", "acme")).Failed();
         Assert.Matches(
             @"FROM +CALLS +FUEL +FAILURES +STORED BYTES\s+\d",
             (await node.RunAsync("tenants", "usage", "acme")).Succeeded()
@@ -250,8 +249,8 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
             (await node.RunAsync("tenants", "limits", "units", "max-memory-bytes=1,5GiB")).Failed(ExitCode.Usage)
         );
         Assert.Contains(
-            "max-programs must be a whole number",
-            (await node.RunAsync("tenants", "limits", "units", "max-programs=1KiB")).Failed(ExitCode.Usage)
+            "max-concurrent-jobs must be a whole number",
+            (await node.RunAsync("tenants", "limits", "units", "max-concurrent-jobs=1KiB")).Failed(ExitCode.Usage)
         );
         Assert.Contains(
             "too large",

@@ -342,7 +342,9 @@ internal sealed class ActivationMachine
             return;
         if (outcome != CommitOutcome.Committed)
         {
-            OnRejected(outcome);
+            Coverage.Reach(RareBranch.CommitFenced);
+            _callers.TurnAwayEvents();
+            Deactivate(isInDoubt: true);
             return;
         }
         // The worker drops these results from its memory in its next step, so the lookups must know them from now on.
@@ -587,16 +589,6 @@ internal sealed class ActivationMachine
         _inputs.ReleaseAcceptances();
         _passivator.Begin(reason);
         _intake.Dismiss();
-    }
-
-    private void OnRejected(CommitOutcome outcome)
-    {
-        if (outcome == CommitOutcome.TooManyPrograms)
-            _intake.FailForQuota();
-        else
-            Coverage.Reach(RareBranch.CommitFenced);
-        _callers.TurnAwayEvents();
-        Deactivate(isInDoubt: outcome != CommitOutcome.TooManyPrograms || _activation.IsStored || !_activation.IsNew);
     }
 
     private void Distrust(string violation)

@@ -188,11 +188,8 @@ internal interface ICommitHost : IActivationClock
     void DeliverNotices();
 
     /// <summary>Delivers the program's events, which a commit has woken.</summary>
-    /// <param name="makesRoom">Whether the program has ended or become dormant with that commit.</param>
-    void DeliverEvents(bool makesRoom);
-
-    /// <summary>Tries the events that wait for room among the tenant's programs.</summary>
-    void OfferRoom();
+    /// <param name="hasEnded">Whether the program has ended with that commit.</param>
+    void DeliverEvents(bool hasEnded);
 }
 
 /// <summary>What <see cref="MemoryUse"/> needs from its host.</summary>

@@ -146,11 +146,9 @@ internal sealed class ProgramEffects(
 
     public void DeliverNotices() => outlets.Inbox.NudgeNotices(activation.Id.Tenant);
 
-    public void OfferRoom() => outlets.Inbox.OfferRoom(activation.Id.Tenant);
-
-    public void DeliverEvents(bool makesRoom)
+    public void DeliverEvents(bool hasEnded)
     {
-        if (!makesRoom || (activation.Template.Handlers.Length > 0 && !activation.IsOfOneEvent))
+        if (!hasEnded || (activation.Template.Handlers.Length > 0 && !activation.IsOfOneEvent))
             outlets.Inbox.NudgeEvents(activation.Id);
     }
 

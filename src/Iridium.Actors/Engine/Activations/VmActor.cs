@@ -311,9 +311,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     void ICommitHost.DeliverNotices() => _parts.Effects.DeliverNotices();
 
-    void ICommitHost.DeliverEvents(bool makesRoom) => _parts.Effects.DeliverEvents(makesRoom);
-
-    void ICommitHost.OfferRoom() => _parts.Effects.OfferRoom();
+    void ICommitHost.DeliverEvents(bool hasEnded) => _parts.Effects.DeliverEvents(hasEnded);
 
     void IIntakeHost.AskAgain(long message) => Calls?.AskAgain(message);
 

@@ -71,15 +71,6 @@ internal sealed class ScriptSpawner(
                 $"The alias {Alias} is taken by {holder}, so this node accepts no programs."
             );
         }
-        // Unnamed scripts have no catalog row, so the limit applies to them on each node.
-        if (tenant.Memory.Programs >= tenant.MaxPrograms)
-        {
-            return new Failed(
-                FailureKind.Quota,
-                $"Tenant {tenant.Name} has {tenant.MaxPrograms:N0} active programs on node {Alias}, "
-                    + $"which is its limit (MaxPrograms). Terminate some, or raise the limit."
-            );
-        }
         return memory.IsExhausted(tenant.Memory) ? PlacementPolicy.NoRoom(Alias) : null;
     }
 

@@ -159,12 +159,6 @@ internal sealed record CatalogState
     /// <summary>Null for a program whose last activation closed gracefully.</summary>
     public CrashRecord? Crashes { get; init; }
 
-    /// <inheritdoc cref="ProgramState.IsDormant"/>
-    public bool IsDormant { get; init; }
-
-    /// <summary>Whether the program counts toward its tenant's <c>MaxPrograms</c>.</summary>
-    public bool TakesRoom => !Status.IsFinal && !IsDormant;
-
     /// <inheritdoc cref="ProgramState.OldCalls"/>
     public long OldCalls { get; init; }
 
@@ -211,9 +205,6 @@ internal sealed record CrashRecord(
 /// </param>
 internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
 {
-    /// <summary>For <see cref="CommitKind.Create"/>: the tenant's limit of programs.</summary>
-    public long MaxPrograms { get; init; } = long.MaxValue;
-
     /// <summary>For <see cref="CommitKind.Activate"/>: the epoch that the row must have.</summary>
     public long PreviousEpoch { get; init; }
 
@@ -295,9 +286,6 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
     /// <summary>A position before which the program has no event in the inbox.</summary>
     public long EventPosition { get; init; }
 
-    /// <summary>Whether the program had ended, so that it needs room among its tenant's programs again.</summary>
-    public bool StartsAgain { get; init; }
-
     /// <summary>The time at which the rows of host calls are closed.</summary>
     public DateTimeOffset SettledAt { get; init; }
 
@@ -334,17 +322,9 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
     /// <summary>Not null if the program leaves the catalog. It includes the entry, the output and the runs.</summary>
     public Packing? Packing { get; init; }
 
-    /// <summary>Whether events that wait for <c>MaxPrograms</c> may be able to continue after it.</summary>
-    public bool MakesRoom => WakesEvents && State is { TakesRoom: false };
-
-    /// <summary>The store sets it when the commit has succeeded.</summary>
-    public CommitReport Report { get; set; }
+    /// <summary>Whether the end of its program has made a notice due. The store sets it with the commit.</summary>
+    public bool HasWokenNotices { get; set; }
 }
-
-/// <summary>What a commit has found to follow it, so that its node need not look.</summary>
-/// <param name="HasWokenNotices">Whether the end of its program has made any notice due.</param>
-/// <param name="IsRoomAwaited">Whether it has made room among its tenant's programs, and an event waits for it.</param>
-internal readonly record struct CommitReport(bool HasWokenNotices, bool IsRoomAwaited);
 
 /// <summary>A program's labels before and after a commit, in the form of <c>ProgramLabels</c>.</summary>
 /// <remarks>
@@ -379,9 +359,6 @@ internal enum CommitOutcome
     /// was written.
     /// </summary>
     Fenced,
-
-    /// <summary>The tenant has reached <see cref="ProgramCommit.MaxPrograms"/>. Nothing was written.</summary>
-    TooManyPrograms,
 }
 
 /// <summary>The result of a call, under its idempotency key or call id.</summary>

@@ -74,8 +74,6 @@ internal sealed class Tenant
     /// <summary>Null until the store has been found to know the tenant.</summary>
     public StorageAccount? Storage { get; set; }
 
-    public long MaxPrograms => Limits.MaxPrograms ?? long.MaxValue;
-
     /// <summary>The limits for each of its programs. The object is replaced when they change.</summary>
     public RecordedLimits ProgramLimits { get; private set; }
 
@@ -197,7 +195,6 @@ internal sealed class Tenant
                 : options.Node.EffectiveMemoryBudgetBytes / 4;
         return common with
         {
-            MaxPrograms = limits.MaxPrograms ?? shares.MaxProgramsPerTenant,
             MaxStoredBytes = limits.MaxStoredBytes ?? shares.MaxStoredBytesPerTenant,
             MaxHistoryBytes = common.MaxHistoryBytes ?? shares.MaxStoredBytesPerTenant,
             MaxMemoryBytes = limits.MaxMemoryBytes ?? Math.Max(memoryShare, MemoryBudget.BaseBytes),

@@ -166,7 +166,8 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             await DeletionLog.ImportAsync(transaction, tenant, batch.Deletions);
         foreach ((BlobHash hash, ReadOnlyMemory<byte> data) in batch.Blobs)
             BlobTable.BeginPut(transaction, hash, data, ImportTable.OwnerOf(tenant, _id));
-        await AddUsageAsync(transaction, batch);
+        var added = new TenantUsage { Programs = batch.Parts.Count(part => part.IsFirst) };
+        TenantTable.AddUsage(transaction, $"id = {TenantId}", added);
         return true;
     }
 
@@ -219,14 +220,6 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     /// <summary>Nothing is older than the program. The sweep finds the exact time when this one has passed.</summary>
     private static DateTimeOffset? OldestOf(ImportBatch.Part part) =>
         part.CanExpire ? part.Program.Record.Origin.CreatedAt : null;
-
-    private async ValueTask AddUsageAsync(SqlTransaction transaction, ImportBatch batch)
-    {
-        var added = new TenantUsage { Programs = batch.Parts.Count(part => part.IsFirst) };
-        TenantTable.AddUsage(transaction, $"id = {TenantId}", added);
-        if (Quotas.MaxPrograms is { } limit && await TenantTable.LockQuotaAsync(transaction, tenant, limit) > limit)
-            throw Exceeded($"{limit:N0} programs (max-programs)");
-    }
 
     /// <summary>Only a count can tell how much of what has been staged is history.</summary>
     private async Task RequireRoomAsync()

@@ -273,9 +273,6 @@ internal sealed class Importer(
         var name = new ProgramId(tenant, program.Name);
         origin = origin with { CreatedAt = ArchiveFormat.ToTime(program.CreatedAt) };
         var state = program.ToState() with { MemoryBytes = Math.Min(program.MemoryBytes, _programLimits.HeapBytes) };
-        // A tenant can edit its archive, and a dormant program is exempt from MaxPrograms.
-        if (OperatorKeys is null)
-            state = state with { IsDormant = false };
         var record = new ProgramRecord(_nextInstance++, name, origin, PauseTable.NewId(), state, PreferredNode: null)
         {
             ImportedSender = program.Sender,

@@ -39,7 +39,6 @@ internal sealed record TenantSettings(
     public TenantLimits Complete(TenantLimits own) =>
         new()
         {
-            MaxPrograms = own.MaxPrograms ?? Limits.MaxPrograms,
             MaxStoredBytes = own.MaxStoredBytes ?? Limits.MaxStoredBytes,
             MaxHistoryBytes = own.MaxHistoryBytes ?? Limits.MaxHistoryBytes,
             MaxProgramMemoryBytes = own.MaxProgramMemoryBytes ?? Limits.MaxProgramMemoryBytes,

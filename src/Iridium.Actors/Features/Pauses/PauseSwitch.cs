@@ -34,7 +34,6 @@ internal sealed class PauseSwitch(string tenant, ClientContext context, NodeServ
         if (state == DeploymentState.Disabled)
         {
             await store.States.FinishDisablingAsync(tenant, seen.Name, node.Clock.Now).ConfigureAwait(false);
-            node.Inbox.OfferRoom(tenant);
             node.Inbox.NudgeNotices(tenant);
         }
         return true;

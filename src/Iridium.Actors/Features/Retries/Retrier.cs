@@ -379,7 +379,6 @@ internal sealed class Retrier(
             ClosesFailure = prepared.Summary.IsUnobserved,
             State = state with
             {
-                IsDormant = false,
                 Status = StoredStatus.Passivated,
                 Owner = null,
                 Detail = null,

@@ -29,9 +29,9 @@ public sealed class BadInputTests(TestApplication app) : IClassFixture<TestAppli
     [InlineData("GET /programs?limit=0", null, 400, "from 1 to 1000")]
     [InlineData(
         "PUT /tenants/x/limits",
-        """{"maxProgram": 1}""",
+        """{"maxStored": 1}""",
         400,
-        "at $.maxProgram. Its properties are maxPrograms"
+        "at $.maxStored. Its properties are maxStoredBytes"
     )]
     [InlineData("PUT /deployments/x", """{"source": "", "isDurable": false}""", 400, "Remove isDurable")]
     [InlineData("PUT /deployments/x", "{}", 400, "source (required)")]
@@ -86,7 +86,7 @@ public sealed class BadInputTests(TestApplication app) : IClassFixture<TestAppli
             """{"source": "\u0000", "modules": {"a.py": null}}""",
             """{"source": "", "arguments": [null]}""",
             """{"name": "", "roles": [null]}""",
-            """{"maxPrograms": -1}""",
+            """{"maxStoredBytes": -1}""",
             """{"maxCallsPerSecond": 1e40}""",
         ];
         foreach (ApiRoute route in app.AllRoutes)

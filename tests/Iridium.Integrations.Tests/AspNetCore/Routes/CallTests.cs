@@ -177,9 +177,10 @@ public sealed class CallTests(TestApplication app) : IClassFixture<TestApplicati
     {
         const string Tenant = "Iridium-Tenant: small";
         (await app.SendAsync("PUT /deployments/one", """{"source": "def f(): return 1"}""", Tenant)).Is(201);
-        (await app.SendAsync("PUT /tenants/small/limits", """{"maxPrograms": 1}""")).Is(204);
         (await app.SendAsync("POST /call/one/a/f", null, Tenant)).Is(200);
+        (await app.SendAsync("PUT /tenants/small/limits", """{"maxStoredBytes": 1}""")).Is(204);
         Assert.NotNull((await app.SendAsync("POST /call/one/b/f", null, Tenant)).Is(429).Headers.RetryAfter);
+        (await app.SendAsync("PUT /tenants/small/limits", "{}")).Is(204);
 
         (await app.SendAsync("POST /tenants/small/suspend")).Is(204);
         (await app.SendAsync("POST /call/one/a/f", null, Tenant)).Is(403);

@@ -32,7 +32,7 @@ internal static class Onboarding
                         name,
                         new TenantLimits
                         {
-                            MaxPrograms = 10_000,
+                            MaxStoredBytes = 100_000_000,
                             MaxFuelPerCall = 10_000_000,
                             MaxCallsPerSecond = 100,
                         }

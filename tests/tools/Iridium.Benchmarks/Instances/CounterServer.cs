@@ -102,8 +102,7 @@ internal static class CounterServer
             {
                 (options.Store.Location, options.Node.Alias) = (settings.Store, settings.Alias);
                 options.Isolation.Default = settings.Isolation!;
-                // The limits are still checked, but no round reaches them.
-                options.Limits.MaxProgramsPerTenant = 100_000_000;
+                // The limit is still checked, but no round reaches it.
                 options.Limits.MaxStoredBytesPerTenant = 1L << 40;
                 options.Node.PassivateAfter = settings.PassivateAfter ?? options.Node.PassivateAfter;
             })

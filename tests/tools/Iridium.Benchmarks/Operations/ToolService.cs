@@ -67,10 +67,7 @@ internal sealed class ToolService : CounterService
     public void UseTenant(string tenant)
     {
         UseToken(new { name = "operator", roles = (string[])["admin"] });
-        Http.PutAsJsonAsync(
-                $"/api/tenants/{tenant}/limits",
-                new { maxPrograms = 100_000_000, maxStoredBytes = 1L << 40 }
-            )
+        Http.PutAsJsonAsync($"/api/tenants/{tenant}/limits", new { maxStoredBytes = 1L << 40 })
             .Result.EnsureSuccessStatusCode();
         UseToken(
             new

@@ -267,9 +267,7 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
     /// <summary>A quota delays events or refuses their publication. The model does not hear of it.</summary>
     private async Task LimitAsync(Ticket ticket)
     {
-        TenantLimits limits = Random.Chance(0.7)
-            ? new() { MaxPrograms = 1 }
-            : new() { MaxStoredBytes = 1000, MaxHistoryBytes = 1L << 30 };
+        var limits = new TenantLimits { MaxStoredBytes = 1000, MaxHistoryBytes = 1L << 30 };
         await PerformAsync("gets a quota", node => node.Tenants.SetLimitsAsync(name, limits));
         await Task.WhenAll(MeanwhileAsync(ticket, PublishAsync, PublishAsync, DeployAsync), LiftAsync());
 

@@ -31,8 +31,6 @@ internal sealed class EventWorkload(Simulation world, Clients clients) : Workloa
                     AND r.status = 'succeeded') <> 1)
         """;
 
-    private const int MaxPrograms = 7;
-
     private const string Tally = """
         import host
         notes = []
@@ -87,9 +85,6 @@ internal sealed class EventWorkload(Simulation world, Clients clients) : Workloa
         await Clients.DeployAsync(Tenant, "tally", Tally);
         await Clients.DeployAsync(Tenant, "desk", Desk, new DeployOptions { ExpireAfter = TimeSpan.FromSeconds(4) });
         await Clients.RepeatAsync(TallyId.Name, "the start", node => Clients.HandleOf(node, TallyId).StartAsync());
-        await Clients.RepeatAsync(null, "the limit of programs", node =>
-            node.Tenants.SetLimitsAsync(Tenant, new TenantLimits { MaxPrograms = MaxPrograms })
-        );
     }
 
     public override Task RunAsync() =>

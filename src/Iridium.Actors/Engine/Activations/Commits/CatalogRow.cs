@@ -97,12 +97,10 @@ internal sealed class CatalogRow(
         CommitKind kind,
         RuntimeCommit taken,
         DateTimeOffset now,
-        StoreOptions options,
-        long maxPrograms = long.MaxValue
+        StoreOptions options
     ) =>
         new(record, kind)
         {
-            MaxPrograms = maxPrograms,
             JournalEnd = record.Id.Node is null ? taken.SequenceNr : 0,
             Entry = taken.Entry is null ? null : new StoredEntry(taken.SequenceNr, now, taken.Entry),
             Snapshot = taken.Snapshot is null ? null : new StoredEntry(taken.SequenceNr, now, taken.Snapshot),
@@ -164,7 +162,6 @@ internal sealed class CatalogRow(
         // A workflow can set a label and then only wait, which needs no commit otherwise.
         _hasNewLabels |= activation.IsNamed && program.IsLive && program.Labels != _state.Labels;
         _isStateChanged |= activation.IsNamed && program.IsLive && program.OldCalls != _state.OldCalls;
-        _isStateChanged |= program.IsLive && IsDormant(program) != _state.IsDormant;
         return fuel;
     }
 
@@ -305,7 +302,7 @@ internal sealed class CatalogRow(
             IsClaimed ? CommitKind.Append
             : activation.IsNew ? CommitKind.Create
             : CommitKind.Activate;
-        ProgramCommit commit = CommitOf(_record, kind, taken, now, options, activation.Tenant.MaxPrograms);
+        ProgramCommit commit = CommitOf(_record, kind, taken, now, options);
         if (EventPosition > 0)
             commit = commit with { EventPosition = Math.Min(EventPosition, _lowestPosition) };
         _lowestPosition = EventPosition;
@@ -338,11 +335,9 @@ internal sealed class CatalogRow(
         // Its events go to a successor. After failed top-level code they keep their pause, or that would run in a loop.
         if (hasJustEnded && kind != CommitKind.Create && !program.End!.HasFailedToInitialize)
             commit = commit with { WakesEvents = true };
-        if (kind != CommitKind.Create && IsDormant(program) && !_state.IsDormant)
-            commit = commit with { WakesEvents = true };
         bool hasStartedAgain = program.End is null && _state.Status.IsFinal;
         if (hasStartedAgain)
-            commit = commit with { StartsAgain = true, DropsWatches = true };
+            commit = commit with { DropsWatches = true };
         bool isRowDue =
             _isStateChanged
             || !IsClaimed
@@ -418,9 +413,6 @@ internal sealed class CatalogRow(
         return program.NextWakeUp < again ? program.NextWakeUp : again;
     }
 
-    /// <summary>A worker must not be able to exempt other programs from their tenant's limit.</summary>
-    private bool IsDormant(ProgramState program) => program.IsDormant && activation.IsOfOneEvent;
-
     private bool MayLog(string text) => activation.Tenant.Log.Admits(logger, activation.Id.Tenant, text);
 
     private void Tally(ProgramFailure failure, DateTimeOffset now)
@@ -461,7 +453,6 @@ internal sealed class CatalogRow(
             Tasks = null,
             WaitsAt = null,
             OldCalls = program.OldCalls,
-            IsDormant = IsDormant(program),
             Labels = program.Labels,
             MemoryBytes = MemoryBytes < MemoryBudget.BaseBytes ? 0 : MemoryBytes,
             ExitCode = program.End?.Code ?? _state.ExitCode,

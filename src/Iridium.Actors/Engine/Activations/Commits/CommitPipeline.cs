@@ -70,15 +70,13 @@ internal sealed class CommitPipeline(
     {
         memory.NoteCommitted();
         if (
-            commit.Report.HasWokenNotices
+            commit.HasWokenNotices
             || commit.CallWatches.Any(watch => watch.IsDue)
             || commit.AcceptedEvents.Any(one => one.Replaces is not null)
         )
             host.DeliverNotices();
         if (commit.WakesEvents)
-            host.DeliverEvents(commit.MakesRoom);
-        if (commit.Report.IsRoomAwaited)
-            host.OfferRoom();
+            host.DeliverEvents(hasEnded: commit.State is { Status.IsFinal: true });
     }
 
     /// <summary>Drops the held effects, whether or not their commit still succeeds.</summary>

@@ -2,7 +2,6 @@ using Iridium.Actors.Engine.Diagnostics;
 using Iridium.Actors.Engine.Protocol;
 using Iridium.Actors.Engine.Routing;
 using Iridium.Actors.Engine.Store;
-using Iridium.Actors.Engine.Tenants;
 using Iridium.Actors.Features.Pauses;
 
 namespace Iridium.Actors.Engine.Activations;
@@ -51,20 +50,6 @@ internal sealed class RequestIntake(
         && offer.Version > row.State.HeldVersion
             ? new Busy($"its node cannot serve version {offer.Version}, because of {offer.Obstacle}")
             : null;
-
-    /// <summary>Fails every request, because the tenant has too many programs for this one to be created.</summary>
-    public void FailForQuota()
-    {
-        Tenant tenant = activation.Tenant;
-        var failure = new Failed(
-            FailureKind.Quota,
-            $"Tenant {tenant.Name} has reached its limit on programs, {tenant.MaxPrograms:N0} (MaxPrograms). "
-                + $"Delete some, or raise the limit."
-        );
-        callers.FailDelivered(failure);
-        foreach (Requester requester in requests.TakeAll())
-            callers.Respond(requester, failure);
-    }
 
     /// <summary>Drops the queued requests, and tells their senders to repeat them for the next activation.</summary>
     public void Dismiss()

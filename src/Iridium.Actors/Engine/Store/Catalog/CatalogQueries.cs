@@ -98,20 +98,10 @@ internal sealed class CatalogQueries(SqlDatabase database)
         }
         else if (origins is not null)
         {
-            List<long> withDormant = await transaction.QueryAsync<long>(
-                $"""
-                SELECT o.id FROM iridium_origin o WHERE o.id IN {origins.ToArray()}
-                    AND (SELECT 1 FROM iridium_program p {Db.Index("iridium_program_origin")}
-                        WHERE p.origin = o.id AND p.status IN {StoredName.List(statuses)} AND p.is_dormant = TRUE
-                        ORDER BY p.status LIMIT 1) IS NOT NULL
-                """
-            );
             foreach (ProgramStatus status in statuses)
             {
                 foreach (long origin in origins)
-                    AddPage(OfOrigin(origin).Where($"p.status = {status} AND p.is_dormant = FALSE"), "origin");
-                foreach (long origin in withDormant)
-                    AddPage(OfOrigin(origin).Where($"p.status = {status} AND p.is_dormant = TRUE"), "origin");
+                    AddPage(OfOrigin(origin).Where($"p.status = {status}"), "origin");
             }
         }
         else if (hasStatus)

@@ -19,7 +19,7 @@ internal static class CatalogTable
         p.detail, p.tasks, p.last_failure, p.held_version, p.rejection, p.reserved_until, p.unobserved_failures,
             p.waits_at,
         p.labels, p.preferred_node, p.dismissed_failures, p.sender, p.previous_deletion, p.started_by, p.parent,
-        p.parent_sender, p.old_calls, p.is_dormant, {PauseTable.OfProgram} AS pause,
+        p.parent_sender, p.old_calls, {PauseTable.OfProgram} AS pause,
         {DeploymentStates.Of($"p.tenant", $"o.deployment")} AS deployment_state
         """;
 
@@ -222,7 +222,6 @@ internal static class CatalogTable
                 UnobservedFailures = row.Long("unobserved_failures"),
                 WaitsAt = StoredStatus.ReadPlace(row.BytesOrNull("waits_at")),
                 OldCalls = row.Long("old_calls"),
-                IsDormant = row.Bool("is_dormant"),
                 Labels = row.DecodedOrNull("labels") ?? "",
             },
             row.TextOrNull("preferred_node")
@@ -273,7 +272,6 @@ internal static class CatalogTable
             ("unobserved_failures", state.UnobservedFailures),
             ("waits_at", StoredStatus.PlaceOf(state)),
             ("old_calls", state.OldCalls),
-            ("is_dormant", state.IsDormant),
             ("labels", ColumnCodec.Encode(state.Labels)),
         ];
 }

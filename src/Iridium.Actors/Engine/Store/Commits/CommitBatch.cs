@@ -16,8 +16,7 @@ namespace Iridium.Actors.Engine.Store;
 /// deletion.
 /// </para>
 /// <para>
-/// Commits of different programs never wait for each other, with one exception. The creations of a tenant that has a
-/// limit of programs take turns at the very end of their transactions, so that the limit is exact.
+/// Commits of different programs never wait for each other.
 /// </para>
 /// <para>
 /// The <see cref="SqlTransaction.Subject"/> of each statement is the list of the commits that it is written for.
@@ -76,13 +75,6 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
                 transaction.Require(commit.Guard!);
         }
         await WriteRestAsync(commits);
-        foreach (PendingCommit[] creations in ByTenant(commits.Where(commit => commit.IsLimited)))
-        {
-            transaction.Subject = creations;
-            long limit = creations.Min(one => one.Commit.MaxPrograms);
-            int spare = creations.All(one => one.KeepsRoom) ? 0 : 1;
-            TenantTable.RequireAtMost(transaction, creations[0].Tenant, limit, spare);
-        }
     }
 
     /// <summary>
@@ -104,9 +96,8 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         List<PendingCommit> possible = commits.FindAll(commit =>
             (commit.Origin is null || origins[commit.Origin].Id.Count > 0) && events[commit].All(row => row.Count > 0)
         );
-        foreach (PendingCommit commit in possible.Where(commit => !commit.IsLimited))
+        foreach (PendingCommit commit in possible)
             Guard(commit);
-        await GuardLimitedAsync([.. possible.Where(commit => commit.IsLimited)]);
         await transaction.FlushAsync();
 
         List<PendingCommit> accepted = commits.FindAll(commit => commit.Outcome == CommitOutcome.Committed);
@@ -116,34 +107,11 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             transaction.Subject = rejected;
             HeldOrigin origin = origins[rejected[0].Origin!];
 
-            // An older origin may be held by creations that wait for the lock on the limit, which this transaction has.
-            // Deleting it would wait for them in turn. No other transaction can hold one that is not committed yet.
+            // An older origin may be held by other creations, and deleting it would wait for them.
+            // No other transaction can hold one that is not committed yet.
             if (origin.IsNew && !accepted.Exists(commit => commit.Origin == rejected[0].Origin))
                 OriginTable.DeleteUnused(transaction, [.. origin.Id.Rows]);
         }
-    }
-
-    /// <summary>Guards as many creations as their tenant has room for.</summary>
-    private async ValueTask GuardLimitedAsync(PendingCommit[] creations)
-    {
-        if (creations.Length == 0)
-            return;
-        transaction.Subject = creations;
-        long limit = creations.Min(creation => creation.Commit.MaxPrograms);
-        long programs = await TenantTable.LockQuotaAsync(transaction, creations[0].Tenant, limit);
-        long room = limit - programs;
-        while (room > 0 && creations.Length > 0)
-        {
-            // A creation whose name is taken leaves its room to the next.
-            PendingCommit[] tried = creations[..(int)Math.Min(room, creations.Length)];
-            creations = creations[tried.Length..];
-            foreach (PendingCommit creation in tried)
-                Guard(creation);
-            await transaction.FlushAsync();
-            room -= tried.Count(creation => creation is { Outcome: CommitOutcome.Committed, KeepsRoom: true });
-        }
-        foreach (PendingCommit creation in creations)
-            creation.Namesake = CatalogTable.Find(transaction, creation.Commit.Program.Id);
     }
 
     /// <summary>Interns the origin of some commits, and keeps it from being deleted.</summary>
@@ -291,14 +259,10 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         transaction.Subject = commits;
         if (usage is not { Programs: 0, Calls: 0, Fuel: 0 })
             TenantTable.AddUsage(transaction, $"name = {tenant}", usage);
-        SqlStatement? waitingForRoom = commits.Any(pending => pending.Commit.MakesRoom)
-            ? InboxTable.FindWaitingForRoom(transaction, tenant)
-            : null;
         foreach (PendingCommit pending in commits)
         {
             transaction.Subject = pending.Alone;
             ProgramCommit commit = pending.Commit;
-            pending.WaitingForRoom = commit.MakesRoom ? waitingForRoom : null;
             if (pending.IsCheckpoint)
                 CatalogTable.Checkpoint(transaction, commit);
             // A dismissal that has raced with the retried failure has left its runs as they were.

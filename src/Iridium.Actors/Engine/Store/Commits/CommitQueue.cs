@@ -21,17 +21,10 @@ internal sealed class CommitQueue(int lanes, int lanesOfTenant = 2)
     private readonly LinkedList<TenantQueue> _rotation = [];
     private readonly List<Batch> _inFlight = [];
 
-    /// <summary>The tenants whose latest creation has exceeded their limit, so that the next is likely to.</summary>
-    private readonly HashSet<string> _fullTenants = [];
-
     /// <summary>Whether no commit is queued or in flight.</summary>
     public bool IsEmpty => _rotation.Count == 0 && _inFlight.Count == 0;
 
-    public void Add(PendingCommit commit)
-    {
-        bool isLikelyRejected = commit.Commit.Kind == CommitKind.Create && _fullTenants.Contains(commit.Tenant);
-        QueueOf(commit.Tenant, isLikelyRejected ? CommitMode.Checked : CommitMode.Optimistic).Commits.Add(commit);
-    }
+    public void Add(PendingCommit commit) => QueueOf(commit.Tenant, CommitMode.Optimistic).Commits.Add(commit);
 
     /// <summary>Returns a batch to start now; null if there is none. The caller must report how it has ended.</summary>
     public Batch? Take()
@@ -59,16 +52,7 @@ internal sealed class CommitQueue(int lanes, int lanesOfTenant = 2)
     }
 
     /// <summary>Frees the lane of a batch whose commits have their outcomes or errors.</summary>
-    public void Complete(Batch batch)
-    {
-        _inFlight.Remove(batch);
-        if (batch.Mode == CommitMode.Optimistic)
-            return;
-        if (batch.Commits.Exists(commit => commit.Outcome == CommitOutcome.TooManyPrograms))
-            _fullTenants.Add(batch.Commits[0].Tenant);
-        else
-            _fullTenants.Remove(batch.Commits[0].Tenant);
-    }
+    public void Complete(Batch batch) => _inFlight.Remove(batch);
 
     /// <summary>
     /// Queues the commits of a batch that was rolled back again, before all others. Those that caused it continue in a

@@ -140,7 +140,7 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
         foreach (PendingCommit commit in commits.Where(commit => commit.Outcome == CommitOutcome.Committed))
         {
             database.Storage.Add(commit.Tenant, commit.StoredBytes, commit.HistoryBytes);
-            commit.Commit.Report = commit.Report;
+            commit.Commit.HasWokenNotices = commit.WokenNotices?.Count > 0;
             if (commit.Origin is { } origin)
                 NoteStored(origin);
         }

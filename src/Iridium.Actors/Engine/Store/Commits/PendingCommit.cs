@@ -84,13 +84,6 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
     /// <summary>Whether its guard is all that it writes, so that nothing depends on the guard's success.</summary>
     public bool IsOnlyGuard => !HasAttachments && !ChangesTenant && Commit is { Labels: null, Runs.Count: 0 };
 
-    /// <summary>Whether it creates or restarts a program of a tenant that has a limit of programs.</summary>
-    public bool IsLimited =>
-        Commit is { MaxPrograms: < long.MaxValue } and ({ Kind: CommitKind.Create } or { StartsAgain: true });
-
-    /// <summary>A program that ends or becomes dormant as it is created needs room, but keeps none.</summary>
-    public bool KeepsRoom => Commit.State is not { TakesRoom: false };
-
     public bool HasEnded => Commit.State is { Status.IsFinal: true };
 
     /// <summary>
@@ -109,28 +102,11 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
     /// </summary>
     public SqlStatement? Guard { get; set; }
 
-    /// <summary>
-    /// For a creation beyond its tenant's limit: the query for an existing program with the same name.
-    /// </summary>
-    public SqlQuery<ProgramRecord>? Namesake { get; set; }
-
-    /// <summary>The statements whose rows make the <see cref="Report"/>; null where it needs none.</summary>
+    /// <summary>Changes the notices that wait for the end of its program; null if that has not ended.</summary>
     public SqlStatement? WokenNotices { get; set; }
 
-    /// <inheritdoc cref="WokenNotices"/>
-    public SqlStatement? WaitingForRoom { get; set; }
-
-    public CommitReport Report => new(WokenNotices?.Count > 0, WaitingForRoom?.Count > 0);
-
-    public CommitOutcome Outcome =>
-        Guard?.Count == 1 ? CommitOutcome.Committed
-        : Namesake is { } found && (found.Count == 0 || Commit.StartsAgain) ? CommitOutcome.TooManyPrograms
-        : CommitOutcome.Fenced;
+    public CommitOutcome Outcome => Guard?.Count == 1 ? CommitOutcome.Committed : CommitOutcome.Fenced;
 
     /// <summary>Forgets the statements of a transaction that was rolled back.</summary>
-    public void Reset()
-    {
-        Guard = null;
-        Namesake = null;
-    }
+    public void Reset() => Guard = null;
 }

@@ -1,5 +1,3 @@
-using System.IO.Hashing;
-using System.Text;
 using Npgsql;
 using NpgsqlTypes;
 
@@ -105,10 +103,6 @@ internal sealed class PostgreSqlTransaction(
 
     public override void Share(AdvisoryLock name) =>
         Add($"SELECT pg_advisory_xact_lock_shared({StoreSpace}, CAST({(int)name} AS INTEGER))", _ => true);
-
-    /// <remarks>Names with the same hash share a lock, which costs only time. Only their keys are negative.</remarks>
-    public override void Lock(AdvisoryLock kind, string name) =>
-        CountIndependent(LockOf(int.MinValue | (int)XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(name), (int)kind)));
 
     public override void Require(SqlStatement statement) => _required.Add(statement);
 

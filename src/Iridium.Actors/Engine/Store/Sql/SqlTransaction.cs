@@ -27,13 +27,9 @@ internal abstract class SqlTransaction
     /// </summary>
     /// <remarks>
     /// So it must not read or change a row that one of those changes, or that it could see only after they have waited
-    /// for a lock. A check of a limit after its lock, for example, would miss the commit for which it has waited.
+    /// for a lock.
     /// </remarks>
     public SqlStatement AddIndependent(SqlText sql) => Submit(new SqlStatement(sql) { IsIndependent = true });
-
-    /// <summary>Like <see cref="AddIndependent"/>, for a query whose rows are counted.</summary>
-    public SqlStatement CountIndependent(SqlText sql) =>
-        Submit(new SqlQuery<bool>(sql, _ => true) { IsIndependent = true });
 
     /// <summary>Adds a query.</summary>
     public SqlQuery<T> Add<T>(SqlText sql, Func<SqlRow, T> map) => Submit(new SqlQuery<T>(sql, map));
@@ -71,9 +67,6 @@ internal abstract class SqlTransaction
 
     /// <summary>Like <see cref="Lock(AdvisoryLock)"/>, but others that share the lock do not wait.</summary>
     public virtual void Share(AdvisoryLock name) { }
-
-    /// <summary>Like <see cref="Lock(AdvisoryLock)"/>, for one of many locks of a kind.</summary>
-    public virtual void Lock(AdvisoryLock kind, string name) { }
 
     /// <summary>
     /// Makes the transaction fail with a <see cref="SqlConflictException"/> unless the statement that was just added
@@ -114,9 +107,6 @@ internal enum AdvisoryLock
     Schema = 1,
     Blobs = 2,
     Members = 3,
-
-    /// <summary>A tenant's limit of programs.</summary>
-    Quota = 4,
 
     /// <summary>The numbers of deletions.</summary>
     Deletions = 5,

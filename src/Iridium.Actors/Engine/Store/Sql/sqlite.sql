@@ -87,7 +87,6 @@ CREATE TABLE iridium_tenant (
     deleted_by INTEGER,                     -- The job that removes its rows.
     is_importing BOOLEAN NOT NULL DEFAULT FALSE,   -- An import is writing its rows, and no reader sees them.
     is_provisional BOOLEAN NOT NULL DEFAULT FALSE, -- Only that import has asked for it.
-    max_programs INTEGER,
     max_stored_bytes INTEGER,
     max_history_bytes INTEGER,
     max_program_memory_bytes INTEGER,
@@ -310,7 +309,6 @@ CREATE TABLE iridium_program (
     is_parked BOOLEAN NOT NULL DEFAULT FALSE, -- It is due, but an operator's pause holds it, so no poll reads it.
     reserved_until TIMESTAMP,               -- A restore keeps it inactive until then.
     ended_at TIMESTAMP,
-    is_dormant BOOLEAN NOT NULL DEFAULT FALSE, -- Only links or a failed run keep this instance of one event.
 
     -- Journal and output
     -- An entry that was written, so that the loss of the last ones is noticed. Results and output prove later ones.
@@ -341,8 +339,8 @@ CREATE TABLE iridium_program (
     CHECK (status IN ('running', 'idle', 'waiting', 'failing', 'stalled', 'faulted', 'completed',
         'failed', 'terminated', 'lost'))
 );
--- Lists and counts by deployment and version, and the count for MaxPrograms, which reads no dormant program.
-CREATE INDEX iridium_program_origin ON iridium_program (origin, status, is_dormant, name, old_calls);
+-- Lists and counts by deployment and version.
+CREATE INDEX iridium_program_origin ON iridium_program (origin, status, name, old_calls);
 -- Lists in the order of time. The condition is always true. It keeps PostgreSQL from choosing the index for a search by
 -- name, as it would when packing leaves the table nearly empty.
 CREATE INDEX iridium_program_created ON iridium_program (tenant, created_at, origin) WHERE origin <> 0;
@@ -692,7 +690,7 @@ CREATE TABLE iridium_inbox (
     number INTEGER PRIMARY KEY AUTOINCREMENT,
     kind TEXT NOT NULL CHECK (kind IN ('event', 'watch', 'result', 'decision', 'permit', 'dismissal', 'health')),
     target TEXT NOT NULL,                   -- The program, which an event creates if necessary, or a health subject.
-    state TEXT NOT NULL CHECK (state IN ('due', 'queued', 'blocked', 'no_room', 'postponed', 'waiting', 'delivered')),
+    state TEXT NOT NULL CHECK (state IN ('due', 'queued', 'blocked', 'postponed', 'waiting', 'delivered')),
     due_at TIMESTAMP,                       -- Its next attempt, on the database's clock.
     attempts INTEGER NOT NULL DEFAULT 0,    -- How often it has been turned away since it was last woken.
     reason TEXT,                            -- Why it was last turned away.

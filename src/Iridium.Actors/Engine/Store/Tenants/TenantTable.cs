@@ -38,28 +38,8 @@ internal sealed class TenantTable(SqlDatabase database)
 
     private static readonly SqlText Programs = $"(SELECT CAST(COALESCE(SUM(u.programs), 0) AS BIGINT) {OfTenant})";
 
-    /// <summary>The programs of deleted deployments that their jobs have not removed yet.</summary>
-    private static readonly SqlText Deleted = $"""
-        (SELECT CAST(COALESCE(SUM(j.total - j.succeeded), 0) AS BIGINT) FROM iridium_job j
-            WHERE j.tenant = iridium_tenant.name AND j.status = 'running'
-                AND j.kind = 'delete_deployment' AND j.total > j.succeeded)
-        """;
-
-    /// <summary>
-    /// The programs that count toward a limit: those that are neither ended nor dormant. Deleted ones are exempt only
-    /// up to that limit, or else slow deletions would let a tenant keep any number of rows.
-    /// </summary>
-    /// <remarks>It reads an index entry for each that counts.</remarks>
-    private static SqlText Limited(long limit) =>
-        $"""
-            ((SELECT COUNT(*) FROM iridium_origin o CROSS JOIN iridium_program p {Db.Index("iridium_program_origin")}
-                WHERE o.tenant = iridium_tenant.id AND o.deleted_by IS NULL
-                    AND p.origin = o.id AND {StoredStatus.IsAlive("p")} AND p.is_dormant = FALSE)
-                + CASE WHEN {Deleted} > {limit} THEN {Deleted} - {limit} ELSE 0 END)
-            """;
-
     private static readonly SqlText Select = $"""
-        SELECT name, max_programs, max_stored_bytes, max_program_memory_bytes, max_memory_bytes, max_fuel_per_call,
+        SELECT name, max_stored_bytes, max_program_memory_bytes, max_memory_bytes, max_fuel_per_call,
             max_fuel_per_second, max_calls_per_second, max_concurrent_host_calls, max_concurrent_jobs,
             {Programs} AS programs,
             (SELECT CAST(COALESCE(SUM(u.calls), 0) AS BIGINT) {OfTenant}) AS calls,
@@ -145,32 +125,6 @@ internal sealed class TenantTable(SqlDatabase database)
             """
         );
 
-    /// <summary>Keeps other transactions from creating programs of a tenant that has a limit of programs.</summary>
-    /// <returns>The number of its programs that count toward the limit.</returns>
-    public static ValueTask<long> LockQuotaAsync(SqlTransaction transaction, string tenant, long maxPrograms)
-    {
-        transaction.Lock(AdvisoryLock.Quota, tenant);
-        return transaction.FindAsync<long>($"SELECT {Limited(maxPrograms)} FROM iridium_tenant WHERE name = {tenant}");
-    }
-
-    /// <summary>
-    /// Makes the transaction fail if the tenant would have more programs than this. It takes the same lock as
-    /// <see cref="LockQuotaAsync"/>, so it should directly precede the commit.
-    /// </summary>
-    /// <param name="spare">The room that must remain.</param>
-    public static void RequireAtMost(SqlTransaction transaction, string tenant, long maxPrograms, int spare)
-    {
-        transaction.Lock(AdvisoryLock.Quota, tenant);
-        transaction.Require(
-            transaction.Add<long>(
-                $"""
-                SELECT id FROM iridium_tenant WHERE name = {tenant} AND {maxPrograms - spare} >=
-                    CASE WHEN {Programs} <= {maxPrograms - spare} THEN 0 ELSE {Limited(maxPrograms)} END
-                """
-            )
-        );
-    }
-
     /// <summary>Adds to a tenant's usage, without waiting for any other transaction.</summary>
     /// <remarks>It takes a row that no other transaction holds, or else a new slot.</remarks>
     /// <param name="tenant">A condition on the tenant's row.</param>
@@ -226,8 +180,7 @@ internal sealed class TenantTable(SqlDatabase database)
     public static void SetLimits(SqlTransaction transaction, long id, TenantLimits limits) =>
         transaction.Add(
             $"""
-            UPDATE iridium_tenant SET max_programs = {limits.MaxPrograms},
-                max_stored_bytes = {limits.MaxStoredBytes},
+            UPDATE iridium_tenant SET max_stored_bytes = {limits.MaxStoredBytes},
                 max_program_memory_bytes = {(long?)limits.MaxProgramMemoryBytes},
                 max_history_bytes = {limits.MaxHistoryBytes},
                 max_memory_bytes = {limits.MaxMemoryBytes}, max_fuel_per_call = {limits.MaxFuelPerCall},
@@ -245,7 +198,6 @@ internal sealed class TenantTable(SqlDatabase database)
             Name = row.Text("name"),
             Limits = new TenantLimits
             {
-                MaxPrograms = row.LongOrNull("max_programs"),
                 MaxStoredBytes = row.LongOrNull("max_stored_bytes"),
                 MaxHistoryBytes = row.LongOrNull("max_history_bytes"),
                 MaxProgramMemoryBytes = (int?)row.LongOrNull("max_program_memory_bytes"),

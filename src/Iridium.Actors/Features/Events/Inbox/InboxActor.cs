@@ -128,20 +128,13 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
     void IInboxScanHost.ReadPage(InboxScan scan, DueRow? after, int limit) =>
         RunWithPermit(scan.Range.Tenant, new Scanned(scan.Range, []), async store =>
         {
-            Task<IReadOnlyList<DueRow>> rows = scan.OffersRoom
-                ? store.Inbox.ListWaitingForRoomAsync(scan.Range.Tenant, limit)
-                : store.Inbox.ScanAsync(
-                    scan.Range,
-                    scan.Window,
-                    scan.Ahead,
-                    after,
-                    limit,
-                    _parts.Delivery.DeliversHealth
-                );
-            return new Scanned(scan.Range, await rows.ConfigureAwait(false));
+            IReadOnlyList<DueRow> rows = await store
+                .Inbox.ScanAsync(scan.Range, scan.Window, scan.Ahead, after, limit, _parts.Delivery.DeliversHealth)
+                .ConfigureAwait(false);
+            return new Scanned(scan.Range, rows);
         });
 
-    bool IInboxScanHost.Deliver(DueRow row, bool isEarly) => _machine.Nudge(row.Queue, isEarly, row);
+    bool IInboxScanHost.Deliver(DueRow row) => _machine.Nudge(row.Queue, row);
 
     void IInboxScanHost.StartTimeout(InboxRange range) => Timers.StartSingleTimer(range, range, PageTimeout);
 

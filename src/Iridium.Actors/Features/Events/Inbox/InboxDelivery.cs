@@ -46,10 +46,6 @@ internal sealed class InboxDelivery(StoreSession session, ClusterMembership memb
     public Task DeliverNoticesAsync(string tenant) =>
         DeliverAsync(new InboxScan(new InboxRange(tenant, Deployment: null), CommitTime));
 
-    /// <summary>Tries the events that wait for <c>MaxPrograms</c>, because a program of their tenant is gone.</summary>
-    public void OfferRoom(string tenant) =>
-        Start(new InboxScan(new InboxRange(tenant, Deployment: null, InboxState.NoRoom)));
-
     /// <summary>Waits for a scan, but only for a few seconds, because the actor may have stopped.</summary>
     public async Task DeliverAsync(InboxScan scan)
     {

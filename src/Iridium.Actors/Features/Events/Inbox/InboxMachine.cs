@@ -88,10 +88,9 @@ internal sealed class InboxMachine(IInboxHost host)
     private int _large;
 
     /// <summary>Delivers a queue, or has a delivery in flight read it again.</summary>
-    /// <param name="isEarly">Whether to try a row whose next attempt lies in the future.</param>
     /// <param name="found">The row for which a scan asks; otherwise null.</param>
     /// <returns>False if too many queues of its group wait.</returns>
-    public bool Nudge(InboxQueue queue, bool isEarly = false, DueRow? found = null)
+    public bool Nudge(InboxQueue queue, DueRow? found = null)
     {
         if (queue.Notice is null && found?.Position < _positions.GetValueOrDefault(queue.Target).Position)
             _positions.Remove(queue.Target);
@@ -105,7 +104,6 @@ internal sealed class InboxMachine(IInboxHost host)
             group.Waiting.Enqueue(delivery);
         }
         delivery.IsNudged = true;
-        delivery.IsEarly |= isEarly;
         if (found is not null)
             delivery.FoundAt = Math.Min(found.Position, delivery.FoundAt ?? long.MaxValue);
         OnPaused(queue);
@@ -139,7 +137,7 @@ internal sealed class InboxMachine(IInboxHost host)
             Reroute(delivery, subscriber);
         else if (page.Rows is not [var first, ..] || (queue.Notice is null && page.Subscriber is null))
             Finish(delivery);
-        else if (!first.IsEarly || delivery.IsEarly)
+        else if (!first.IsEarly)
             SendNext(delivery);
         else if (delivery.FoundAt is { } position && page.Rows.Count > 1)
             host.Write(queue, new InboxChange.QueueBehind(first, position));
@@ -193,7 +191,6 @@ internal sealed class InboxMachine(IInboxHost host)
             case InboxChange.Postpone(var row, _):
                 Coverage.Reach(RareBranch.EventHeld);
                 delivery.HasProgressed |= row.Attempts == 0;
-                delivery.IsEarly = false;
                 Finish(delivery);
                 break;
             default:
@@ -418,8 +415,6 @@ internal sealed class InboxMachine(IInboxHost host)
 
         /// <summary>Whether its rows may have changed since they were asked for.</summary>
         public bool IsNudged { get; set; }
-
-        public bool IsEarly { get; set; }
 
         /// <summary>The first position at which a scan has found a row due, and would do so again.</summary>
         public long? FoundAt { get; set; }

@@ -80,7 +80,6 @@ internal static class InboxPolicy
             // A deploy wakes only the rows that are blocked already, so it misses one whose first refusal is on its
             // way. Only a second refusal shows that nothing has changed meanwhile.
             Busy { WakesEvents: true } => new(InboxState.Blocked, reason, TimeSpan.FromSeconds(MaxEventSeconds)),
-            Failed { Kind: FailureKind.Quota } => new(InboxState.NoRoom, reason, delay),
             _ => new(InboxState.Postponed, reason, delay),
         };
     }

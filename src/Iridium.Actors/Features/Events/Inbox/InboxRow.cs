@@ -38,9 +38,6 @@ internal enum InboxState
     /// <summary>A serial handler is running or has failed. The instance wakes the row when that changes.</summary>
     Blocked,
 
-    /// <summary>The tenant has reached <c>MaxPrograms</c>. The end of any of its programs wakes the row.</summary>
-    NoRoom,
-
     /// <summary>It was turned away for another reason. Any change to the tenant wakes it.</summary>
     Postponed,
 

@@ -3,11 +3,7 @@ namespace Iridium.Actors.Features.Events;
 /// <summary>A request to deliver the due rows of a range.</summary>
 /// <param name="Window">For how long a row may have been due; null for any time.</param>
 /// <param name="Ahead">How far in the future a row may be due.</param>
-internal sealed record InboxScan(InboxRange Range, TimeSpan? Window = null, TimeSpan Ahead = default)
-{
-    /// <summary>Whether it is for all of a tenant's events that wait for room, even if they are not due.</summary>
-    public bool OffersRoom => Range is { State: InboxState.NoRoom, Deployment: null };
-}
+internal sealed record InboxScan(InboxRange Range, TimeSpan? Window = null, TimeSpan Ahead = default);
 
 /// <summary>Performs the effects of an <see cref="InboxScanner"/>.</summary>
 internal interface IInboxScanHost
@@ -16,7 +12,7 @@ internal interface IInboxScanHost
     void ReadPage(InboxScan scan, DueRow? after, int limit);
 
     /// <inheritdoc cref="InboxMachine.Nudge"/>
-    bool Deliver(DueRow row, bool isEarly);
+    bool Deliver(DueRow row);
 
     /// <summary>Calls <see cref="InboxScanner.OnTimeout"/>, unless it is called again for the range first.</summary>
     void StartTimeout(InboxRange range);
@@ -67,7 +63,7 @@ internal sealed class InboxScanner(IInboxScanHost host)
         progress.HasProgressed = false;
         foreach (DueRow row in rows)
         {
-            if (!host.Deliver(row, isEarly: progress.Scan.OffersRoom))
+            if (!host.Deliver(row))
             {
                 progress.HasMore = true;
                 break;
@@ -113,7 +109,7 @@ internal sealed class InboxScanner(IInboxScanHost host)
             _awaited[queue].Remove(progress);
         progress.Queues.Clear();
         if (progress.HasMore && (progress.HasProgressed || IsCheap(progress.Scan)))
-            Read(progress, IsCheap(progress.Scan) ? DuePage : Math.Min(2 * progress.Limit, RefusedPage));
+            Read(progress);
         else
             Finish(progress);
     }
@@ -128,19 +124,13 @@ internal sealed class InboxScanner(IInboxScanHost host)
         }
         (progress.Scan, progress.Next, progress.After) = (scan, null, null);
         (progress.Waiters, progress.NextWaiters) = (progress.NextWaiters, []);
-        // Usually there is room for one.
-        Read(
-            progress,
-            scan.OffersRoom ? 1
-                : IsCheap(scan) ? DuePage
-                : RefusedPage
-        );
+        Read(progress);
     }
 
-    private void Read(Progress progress, int limit)
+    private void Read(Progress progress)
     {
-        (progress.Limit, progress.IsReading) = (limit, true);
-        host.ReadPage(progress.Scan, progress.After, limit);
+        progress.IsReading = true;
+        host.ReadPage(progress.Scan, progress.After, progress.Limit);
     }
 
     private sealed class Progress
@@ -158,7 +148,7 @@ internal sealed class InboxScanner(IInboxScanHost host)
 
         public DueRow? After { get; set; }
 
-        public int Limit { get; set; }
+        public int Limit => IsCheap(Scan) ? DuePage : RefusedPage;
 
         public bool IsReading { get; set; }
 

@@ -43,8 +43,6 @@ internal sealed class InboxTable(SqlDatabase database)
     public static readonly SqlText MakeDue =
         $"state = 'due', due_at = {Db.Now}, attempts = 0, reason = NULL, revision = revision + 1";
 
-    private static readonly SqlText IsTimed = $"due_at IS NOT NULL";
-
     private readonly Batcher<Reading, Func<InboxPage>> _reads = new(database, database.Lanes, readings =>
         database.ReadEachAsync("inbox", readings, Read)
     );
@@ -119,18 +117,13 @@ internal sealed class InboxTable(SqlDatabase database)
         );
     }
 
-    /// <summary>Finds a row if any event of a tenant waits for room among its programs.</summary>
-    /// <remarks>The poll finds those that are overdue, so this skips the deleted rows of an old backlog.</remarks>
-    public static SqlStatement FindWaitingForRoom(SqlTransaction transaction, string tenant) =>
-        transaction.CountIndependent($"SELECT 1 {WaitingForRoom(tenant, $"due_at > {Db.NowPlus(-Grace)}")} LIMIT 1");
-
     /// <summary>Ends the pauses of a tenant's rows, because a change may have removed their obstacles.</summary>
     /// <remarks>It includes the rows that have just become due, whose attempts may have missed the change.</remarks>
     public static void WakeAll(SqlTransaction transaction, string tenant)
     {
         SqlText paused = $"""
             FROM iridium_inbox {Db.Index("iridium_inbox_range")}
-            WHERE tenant = {TenantTable.IdOf(tenant)} AND state IN ('blocked', 'no_room', 'postponed')
+            WHERE tenant = {TenantTable.IdOf(tenant)} AND state IN ('blocked', 'postponed')
                 AND due_at > (SELECT {Db.NowPlus(-5 * Grace)})
             ORDER BY state DESC LIMIT {MaxChangedRows} {Db.SkipLocked}
             """;
@@ -298,20 +291,6 @@ internal sealed class InboxTable(SqlDatabase database)
             """,
             row => ReadDue(row, range.Tenant)
         );
-
-    /// <summary>Reads the events that wait for room among a tenant's programs, even if they are not due.</summary>
-    public Task<IReadOnlyList<DueRow>> ListWaitingForRoomAsync(string tenant, int limit) =>
-        database.QueryAsync(
-            $"SELECT target, key, position, due_at, number {WaitingForRoom(tenant, IsTimed)} LIMIT {limit}",
-            row => ReadDue(row, tenant)
-        );
-
-    private static SqlText WaitingForRoom(string tenant, SqlText isDue) =>
-        $"""
-            FROM iridium_inbox {Db.Index("iridium_inbox_range")}
-            WHERE tenant = {TenantTable.IdOf(tenant)} AND state = 'no_room' AND {isDue}
-            ORDER BY deployment, due_at
-            """;
 
     private static SqlText IsDue(TimeSpan? window, TimeSpan ahead, bool withHealth) =>
         $"""

@@ -38,7 +38,7 @@ public sealed class ArchiveRouteTests(SecuredApplication app) : IClassFixture<Se
     public async Task Only_a_whole_tenant_moves_and_only_an_operator_imports_its_limits()
     {
         var tenants = new IridiumTenants(app.Client.Context);
-        await tenants.SetLimitsAsync("leaving", new TenantLimits { MaxPrograms = 77 });
+        await tenants.SetLimitsAsync("leaving", new TenantLimits { MaxConcurrentJobs = 77 });
         (await app.SendAsync("POST /export?move=true&program=cart/ada", null, app.Admin)).Is(400);
         var archive = new MemoryStream();
         await app.Client.ForTenant("leaving").ExportAsync(archive, new ExportOptions { Move = true });
@@ -51,7 +51,7 @@ public sealed class ArchiveRouteTests(SecuredApplication app) : IClassFixture<Se
             using HttpRequestMessage import = app.Request("POST /import", null, token, $"Iridium-Tenant: {tenant}");
             import.Content = new ByteArrayContent(archive.ToArray());
             (await app.SendAsync(import)).Is(200);
-            return (await tenants.GetAsync(tenant))!.Limits.MaxPrograms;
+            return (await tenants.GetAsync(tenant))!.Limits.MaxConcurrentJobs;
         }
     }
 
