@@ -159,9 +159,10 @@ public interface IIridiumTenants
 public sealed record TenantLimits
 {
     /// <summary>
-    /// Bytes of the tenant's code, state, results and unfinished work. Above it, calls and events are rejected, and a
-    /// reserve lets the tenant finish its work and deploy a fix. The default is
-    /// <see cref="LimitOptions.MaxStoredBytesPerTenant"/>, and no limit for the default tenant.
+    /// Bytes of the tenant's code, state, results and unfinished work. Above it, no new run starts: calls and
+    /// new events are rejected, and queued events wait. Runs that have started continue, unless they grow at four
+    /// times the limit. The default is <see cref="LimitOptions.MaxStoredBytesPerTenant"/>, and no limit for the
+    /// default tenant.
     /// </summary>
     public long? MaxStoredBytes { get; init; }
 

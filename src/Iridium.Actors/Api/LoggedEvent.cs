@@ -5,9 +5,6 @@ namespace Iridium.Actors;
 /// <summary>An event in a tenant's log, and what it waits for if a handler has yet to get it.</summary>
 public sealed record LoggedEvent
 {
-    /// <summary>The <see cref="Reason"/> of an event that no attempt has found an obstacle for.</summary>
-    internal const string OnItsWay = "it is being delivered";
-
     /// <summary>Its place in the list, for <see cref="EventQuery.After"/> of the same query.</summary>
     public required long Number { get; init; }
 

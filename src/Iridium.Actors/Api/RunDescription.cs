@@ -36,7 +36,7 @@ public sealed record RunDescription
     /// <summary>What it has returned, as Python would print it; <see langword="null"/> unless it succeeded.</summary>
     public string? Result { get; init; }
 
-    /// <summary>Its error, what it waits for, or why it was skipped or cancelled.</summary>
+    /// <summary>Its error, what it waits for, or why it is queued, or was skipped or cancelled.</summary>
     public string? Reason { get; init; }
 
     /// <summary>

@@ -39,7 +39,7 @@ internal sealed class CallAdmission(string name, ClientContext context)
     /// <exception cref="QuotaExceededException">The tenant has too much stored.</exception>
     public static async Task CheckAsync(Tenant tenant, StorageNeed need)
     {
-        await tenant.RefreshStorageAsync(need).ConfigureAwait(false);
+        await tenant.IsFullAsync(need).ConfigureAwait(false);
         Check(tenant, need);
     }
 
@@ -88,7 +88,7 @@ internal sealed class CallAdmission(string name, ClientContext context)
             return new(SubmitInOrderAsync(request, permits, timeout, cancellationToken));
         if (
             node.Tenants.FindCurrent(name) is not { } tenant
-            || tenant.MayBeFull(StorageNeed.NewWork)
+            || tenant.MayBeFull(StorageNeed.Start)
             || _shared.TryAcquire(permits) is not { } lease
         )
             return new(SubmitInOrderAsync(request, permits, timeout, cancellationToken));
@@ -185,7 +185,7 @@ internal sealed class CallAdmission(string name, ClientContext context)
             if (node.Session is { Store: null, Problem: null })
                 await node.Session.RefreshAsync().ConfigureAwait(false);
             Tenant tenant = await node.Tenants.GetAsync(name).ConfigureAwait(false);
-            await tenant.RefreshStorageAsync(StorageNeed.NewWork).ConfigureAwait(false);
+            await tenant.IsFullAsync(StorageNeed.Start).ConfigureAwait(false);
         }
     }
 
@@ -195,7 +195,7 @@ internal sealed class CallAdmission(string name, ClientContext context)
         {
             // A tenant that stores too much must still be able to look at its programs.
             if (request.IsOrdered || tenant.IsSuspended)
-                Check(tenant, StorageNeed.NewWork);
+                Check(tenant, StorageNeed.Start);
             TakeCall(tenant);
         }
         catch (IridiumException)

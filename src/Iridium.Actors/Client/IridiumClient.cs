@@ -255,7 +255,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         long? limit = (await node.Tenants.GetAsync(tenant).ConfigureAwait(false)).Limits.MaxStoredBytes;
         if (bytes > limit)
             await store
-                .Database.Storage.RequireRoomAsync(tenant, bytes, limit, "The code", StorageNeed.Repair)
+                .Database.Storage.RequireRoomAsync(tenant, bytes, limit, "The code", StorageNeed.Code)
                 .ConfigureAwait(false);
     }
 
@@ -443,7 +443,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         }
         context.CheckSize("The image is", image.Bytes.Length);
         await CallAdmission
-            .CheckAsync(await node.Tenants.GetAsync(tenant).ConfigureAwait(false), StorageNeed.NewWork)
+            .CheckAsync(await node.Tenants.GetAsync(tenant).ConfigureAwait(false), StorageNeed.Start)
             .ConfigureAwait(false);
         var host = new ProgramId(tenant, "", options.Node ?? node.Alias);
         var spawn = new Spawn(settings.ToByteArray(), image.Bytes.ToArray());

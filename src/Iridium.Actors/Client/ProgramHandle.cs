@@ -274,9 +274,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             throw RetryRules.Reject(id, RetryRejection.NotRetryable, "it is an unnamed script, and has no calls");
         ProgramRecord record = await FindAsync(cancellationToken).ConfigureAwait(false);
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        await CallAdmission
-            .CheckAsync(await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false), StorageNeed.Repair)
-            .ConfigureAwait(false);
+        CallAdmission.ThrowIfSuspended(await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false));
         var retrier = new Retrier(context, node, store, cancellationToken);
         string retried = options.Call?.ToString() ?? $"the {(options.Waiting ? "waiting calls" : "failure")} of {id}";
         if (!options.Again)

@@ -101,11 +101,12 @@ internal sealed partial class Wording(bool isForOperator, bool isForConsole = fa
     /// <summary>Words the reason why the cluster has stalled a program or failed a job.</summary>
     public string OfCluster(string reason) => isForOperator ? reason : Unavailable;
 
-    /// <summary>Words why an event waits. A customer reads only reasons about its own code or account.</summary>
-    public string Of(LoggedEvent waiting) =>
-        isForOperator || OwnObstacle().IsMatch(waiting.Reason!)
-            ? OfService(waiting.Reason)
-            : "the service cannot deliver it at the moment";
+    /// <summary>Words why a run is queued. A customer reads only reasons about its own code or account.</summary>
+    public string OfQueued(string reason) =>
+        reason.StartsWith("The deployment '", StringComparison.Ordinal) && reason.Contains("' is paused.")
+            ? "the automation is paused"
+        : isForOperator || OwnObstacle().IsMatch(reason) ? OfService(reason)
+        : "the service cannot deliver it at the moment";
 
     /// <summary>Words a text that has no kind, such as a traceback, a line of output or a job's outcome.</summary>
     /// <remarks>
@@ -163,7 +164,7 @@ internal sealed partial class Wording(bool isForOperator, bool isForConsole = fa
     )]
     private static partial Regex LimitOfRun();
 
-    [GeneratedRegex(@"^(\w+\(\) |its top-level |it is (being|ending))| is suspended|\(MaxStoredBytes\)")]
+    [GeneratedRegex(@"^(\w+\(\) |its top-level |it is (being|behind|ending))| is suspended|\(MaxStoredBytes\)")]
     private static partial Regex OwnObstacle();
 
     [GeneratedRegex(@"(?=, or |[;:.] |\.?\n|\.$| \(iridium)|(?<=\(iridium[^()]*\))")]

@@ -8,6 +8,12 @@ namespace Iridium.Runtime.Execution;
 /// <summary>Says which limit a program on a node has exceeded, where, and how to raise it.</summary>
 internal sealed class LimitFailure(RecordedLimits limits, string tenant)
 {
+    /// <summary>The limit of a call that <see cref="RuntimeExecutor.IsOvergrown"/>.</summary>
+    public const string StoredBytes = "MaxStoredBytes";
+
+    public const string FarOverStoredBytes =
+        $"its tenant stores over four times its limit ({StoredBytes}). Store less, or raise the limit.";
+
     /// <param name="subject">What was aborted, as the start of a sentence.</param>
     /// <param name="keepsChanges">Whether the call was not undone.</param>
     /// <param name="effects">The sentence that lists what it has done outside the program.</param>
@@ -18,7 +24,11 @@ internal sealed class LimitFailure(RecordedLimits limits, string tenant)
     public CallResult Of(string subject, LimitException exceeded, bool keepsChanges = false, string effects = "")
     {
         string message =
-            MessageOf(subject, (Fault)exceeded.FaultCode)
+            (
+                exceeded.Limit == StoredBytes
+                    ? $"{subject} was aborted: {FarOverStoredBytes}"
+                    : MessageOf(subject, (Fault)exceeded.FaultCode)
+            )
             + (keepsChanges ? " Variables stay as the call left them, and no finally block has run." : "")
             + effects;
         return CallResult.Failed(

@@ -143,6 +143,10 @@ internal sealed class ProgramRuntime
     /// </summary>
     public int Pending => Inbox.Count + Inbox.TaskCount + _input.Count + Host.Schedule.Outgoing.Count;
 
+    /// <summary>Whether it is alive, and has a call, a task or a timer.</summary>
+    public bool HasUnfinishedWork =>
+        !Execution.HasEnded && Inbox.Count + Host.Schedule.TimerCount + (Current.Calls?.Loop.TaskCount ?? 0) > 0;
+
     /// <summary>Whether the program is blocked on another program.</summary>
     public bool IsWaitingForProgram => Host.Pending is { Message: > 0 };
 
@@ -862,6 +866,8 @@ internal sealed class ProgramRuntime
             case { HasDeferredCompleted: true }:
                 Upgrades.Complete(record.DeferredCompleted);
                 break;
+            case { HasAbortedAt: true }:
+                throw Journal.Diverged("it does not make a request at which it had been aborted");
             case { ReplacesState: true }:
                 throw Journal.Diverged("the snapshot of an upgrade or restore is missing");
             case { Restarted: true }:

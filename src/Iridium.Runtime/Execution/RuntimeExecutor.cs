@@ -68,6 +68,11 @@ internal sealed class RuntimeExecutor
 
     public FailureLog Failures { get; }
 
+    /// <summary>
+    /// Whether the program has grown while its tenant stores far too much. Its code then fails at its next request.
+    /// </summary>
+    public bool IsOvergrown { get; set; }
+
     /// <summary>The machine of the current run; null for an interactive session before its first evaluation.</summary>
     public RuntimeMachine? Current { get; private set; }
 
@@ -547,13 +552,18 @@ internal sealed class RuntimeExecutor
 
     private bool TryReply(RuntimeMachine current, HostRequest request, ref long fuel)
     {
+        // Code that sleeps or draws random numbers may make no other request.
+        if (request.Kind is HostRequestKind.Clock or HostRequestKind.Random && TryAbortService(current, ref fuel))
+            return true;
         switch (request.Kind)
         {
             case HostRequestKind.Function:
                 _output.Flush(_log.Clock.Now);
                 HostCallRequest call = current.Calls!.ReadHostCall(Limits.PayloadBytes);
                 if (call is not (LoopRequest.Returned or LoopRequest.Failed))
-                    return _host.TryStart(current, call);
+                    return TryAbortService(current, ref fuel)
+                        || TryRefuse(current, call)
+                        || _host.TryStart(current, call);
                 if (Service.AbortIfOutOfMemory(current, call) is { } aborted)
                 {
                     Finish(current, aborted, ref fuel);
@@ -585,6 +595,23 @@ internal sealed class RuntimeExecutor
                 current.Machine.Reply(_context.Template.ReplyTo(request, _arguments));
                 return true;
         }
+    }
+
+    private bool TryAbortService(RuntimeMachine current, ref long fuel)
+    {
+        if (Kind != ProgramKind.Service || !_log.Aborts(Fuel, IsOvergrown && current.IsInOwnCode))
+            return false;
+        Finish(current, Service.AbortOvergrown(current), ref fuel);
+        return true;
+    }
+
+    /// <summary>A one-shot program has no call that could be aborted, so its request raises an exception.</summary>
+    private bool TryRefuse(RuntimeMachine current, HostCallRequest call)
+    {
+        if (Kind != ProgramKind.OneShot || !_log.Aborts(Fuel, IsOvergrown && call is not LoopRequest))
+            return false;
+        current.Calls!.CompleteHostCall(HostResultData.LimitExceeded(LimitFailure.FarOverStoredBytes));
+        return true;
     }
 
     private bool TryExit(ProgramStatus status, int code, bool isForced = false)

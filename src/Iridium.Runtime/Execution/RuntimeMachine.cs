@@ -26,6 +26,7 @@ internal sealed class RuntimeMachine
     private readonly string _tenant;
     private readonly long _fuelOffset;
     private long _callBegan;
+    private bool _hasTaskEnded;
     private long _liveBytes;
 
     /// <summary>
@@ -99,6 +100,9 @@ internal sealed class RuntimeMachine
     /// <summary>Whether the first call of the queue is running, and has not become a task.</summary>
     public bool IsInPlainCall => IsRunning && Function is not null && Step == LoopStep.None;
 
+    /// <summary>Whether an abort would fail the running code, and not the event loop or an ended call.</summary>
+    public bool IsInOwnCode => Step is LoopStep.None or LoopStep.Adopt or LoopStep.Run && !_hasTaskEnded;
+
     /// <summary>The fuel used by this and all earlier runs.</summary>
     public long Fuel => _fuelOffset + Machine.FuelUsed;
 
@@ -157,6 +161,7 @@ internal sealed class RuntimeMachine
     {
         Invariant.Require(!IsRunning, "A call begins only when no other call or step is running.");
         Function = call.Function;
+        _hasTaskEnded = false;
         _callBegan = Machine.FuelUsed;
         HostCallsBefore = HostCalls;
         try
@@ -195,6 +200,7 @@ internal sealed class RuntimeMachine
             HostCallsBefore = HostCalls;
         }
         IsRunning = true;
+        _hasTaskEnded = false;
         Calls!.BeginStep(step, argument);
     }
 
@@ -202,13 +208,13 @@ internal sealed class RuntimeMachine
     /// Lets the few instructions that are left of a step run, because it must not be undone after its call has a
     /// result.
     /// </summary>
-    public void RenewFuel() => _callBegan = Machine.FuelUsed;
+    public void NoteTaskEnded() => (_callBegan, _hasTaskEnded) = (Machine.FuelUsed, true);
 
     /// <summary>Renews the fuel of a one-shot program, which has the fuel of a call between two waits.</summary>
     public void EndWait(ProgramKind kind)
     {
         if (kind == ProgramKind.OneShot)
-            RenewFuel();
+            _callBegan = Machine.FuelUsed;
     }
 
     /// <inheritdoc cref="PythonCalls.Checkpoint"/>

@@ -247,6 +247,9 @@ internal sealed record EventMark(long Position, bool IsSerial)
     /// <summary>Whether the sender knows of no earlier attempt to deliver it. It is only a hint.</summary>
     public bool IsFirstAttempt { get; init; }
 
+    /// <summary>Whether its tenant may start no run, so that only an instance with unfinished work takes it.</summary>
+    public bool IsOverQuota { get; init; }
+
     /// <summary>The message with which the call fails instead of starting; otherwise null.</summary>
     public string? Refusal { get; init; }
 
@@ -429,6 +432,10 @@ internal sealed record Failed(FailureKind Kind, string Message, string Type = ""
 
     /// <inheritdoc cref="HostResultData.HasAbsorbedCancellation"/>
     public bool HasAbsorbedCancellation { get; init; }
+
+    /// <summary>Turns away an event that <see cref="EventMark.IsOverQuota"/>.</summary>
+    public static Failed OverQuota =>
+        new(FailureKind.Quota, "its tenant is over its limit of stored bytes (MaxStoredBytes)");
 
     /// <summary>Tells a caller how a program has ended.</summary>
     public static Failed Ended(ProgramId program, ProgramStatus status, bool isNameFree = false)

@@ -88,6 +88,7 @@ internal sealed class HostedProgram
         _observer.Runs.ListsAll = step.ListsAllRuns;
         _runtime.Execution.Service.IsCautious = step.IsCautious && Context.IsDurable;
         _runtime.HoldsSchedules = step.HoldsSchedules;
+        _runtime.Execution.IsOvergrown = step.IsOvergrown;
         _runtime.Journal.LatestDeletion = step.LatestDeletion;
         _newLimits = step.Limits ?? _newLimits;
         _newOffer = step.Offer ?? _newOffer;

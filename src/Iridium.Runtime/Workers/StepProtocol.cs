@@ -62,6 +62,9 @@ internal sealed record Step(long Program, DateTimeOffset Now) : WorkerRequest
     /// <inheritdoc cref="ProgramRuntime.HoldsSchedules"/>
     public bool HoldsSchedules { get; init; }
 
+    /// <inheritdoc cref="RuntimeExecutor.IsOvergrown"/>
+    public bool IsOvergrown { get; init; }
+
     /// <inheritdoc cref="RuntimeCallRunner.IsCautious"/>
     public bool IsCautious { get; init; }
 

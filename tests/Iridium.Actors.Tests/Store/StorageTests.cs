@@ -1,4 +1,7 @@
 using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Store.Sql;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Actors.Tests.Store;
 
@@ -84,8 +87,23 @@ public sealed class StorageTests : StoreTest
         await CreateAsync("p");
         Store.Database.Storage.Add(Tenant, 1_000_000);
 
-        Assert.Null(await Account.AdmitAsync(StorageNeed.NewWork, 10, limit: 10_000));
-        Assert.NotNull(await Account.AdmitAsync(StorageNeed.NewWork, 10_000, limit: 10_000));
+        Assert.Null(await Account.AdmitAsync(StorageNeed.NewData, 10, limit: 10_000));
+        Assert.NotNull(await Account.AdmitAsync(StorageNeed.NewData, 10_000, limit: 10_000));
+    }
+
+    [Theory, InlineData(200_000, 5000, 0), InlineData(200_000, 100_000, 1), InlineData(900_000_000, 5000, 1)]
+    public async Task A_small_change_far_below_the_limit_schedules_no_count(long stored, long added, int timers)
+    {
+        var time = new TimerCounter();
+        await using var database = new SqliteDatabase(StoreLocation.Parse(":memory:"), NullLogger.Instance)
+        {
+            Environment = new NodeEnvironment(time, Random.Shared),
+        };
+        database.Storage[Tenant].Observe(new() { StoredBytes = stored }, new() { MaxStoredBytes = 1L << 30 }, null);
+
+        database.Storage.Add(Tenant, added);
+
+        Assert.Equal(timers, time.Timers);
     }
 
     /// <summary>
@@ -126,5 +144,16 @@ public sealed class StorageTests : StoreTest
         await Store.Tenants.UpdateAsync(Tenant, new() { Limits = new() { MaxHistoryBytes = budget } });
         await Account.MaintainAsync();
         return await Account.CountAsync();
+    }
+
+    private sealed class TimerCounter : FakeTimeProvider
+    {
+        public int Timers { get; private set; }
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            Timers++;
+            return base.CreateTimer(callback, state, dueTime, period);
+        }
     }
 }

@@ -165,10 +165,10 @@ public sealed class HostileTenantTests : IDisposable
     }
 
     [Fact]
-    public async Task Watches_count_toward_stored_bytes_and_stop_at_the_limit()
+    public async Task Watches_count_toward_stored_bytes_and_stop_at_four_times_the_limit()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        await node.Tenants.SetLimitsAsync(Hostile, new TenantLimits { MaxStoredBytes = 2_000_000 });
+        await node.Tenants.SetLimitsAsync(Hostile, new TenantLimits { MaxStoredBytes = 500_000 });
         const string Source = """
             from iridium import me, watch
             def gone(data): pass

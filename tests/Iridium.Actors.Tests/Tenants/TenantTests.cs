@@ -47,26 +47,6 @@ public sealed class TenantTests : IDisposable
     }
 
     [Fact]
-    public async Task A_program_that_sends_to_itself_pauses_at_its_tenants_limit_of_stored_bytes()
-    {
-        await using TestTenant tenant = await TestTenant.CreateAsync();
-        ProgramHandle program = await tenant.DeployAsync(
-            "writer",
-            "from iridium import send\ndef write(text): send(write, text, after=0.01)"
-        );
-        await program.Call("write", new string('x', 1000));
-
-        await tenant.SetLimitsAsync(new TenantLimits { MaxStoredBytes = 1 });
-        ProgramDescription paused = await TestNode.Until(program, described =>
-            described.Status == ProgramStatus.Stalled
-        );
-        Assert.Contains("MaxStoredBytes", paused.Detail, StringComparison.Ordinal);
-
-        await tenant.SetLimitsAsync(new TenantLimits());
-        await TestNode.Until(program, described => described.Calls > paused.Calls);
-    }
-
-    [Fact]
     public async Task Usage_survives_a_crash_and_excludes_replay()
     {
         TenantUsage before;

@@ -171,11 +171,11 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
         await DeployCounterAsync("--tenant", "acme", "--name", "theirs");
         (await node.RunAsync("call", "theirs", "add", "1")).Failed();
         Assert.Contains(
-            "max-concurrent-jobs=1\n",
-            (await node.RunAsync("tenants", "limits", "acme", "max-concurrent-jobs=1")).Succeeded()
+            "max-concurrent-host-calls=1\n",
+            (await node.RunAsync("tenants", "limits", "acme", "max-concurrent-host-calls=1")).Succeeded()
         );
         Assert.Contains(
-            "max-concurrent-jobs=1\n",
+            "max-concurrent-host-calls=1\n",
             (await node.RunAsync("tenants", "limits", "acme", "max-calls-per-second=1000")).Succeeded()
         );
         Assert.Contains(

@@ -110,20 +110,8 @@ public sealed class ConsoleTests(DashboardHost host) : IClassFixture<DashboardHo
     [InlineData("its node db-3 cannot reach the store", false)]
     public void A_customer_reads_only_the_reasons_that_are_its_own(string reason, bool isShown)
     {
-        var waiting = new LoggedEvent
-        {
-            Number = 1,
-            Id = "1",
-            Type = "ticket.created",
-            Source = "/",
-            Time = DateTimeOffset.UnixEpoch,
-            Program = "rules",
-            Handler = "sync",
-            Reason = reason,
-        };
-
-        Assert.Equal(isShown, new Iridium.Dashboard.Web.Wording(isForOperator: false).Of(waiting) == reason);
-        Assert.Equal(reason, new Iridium.Dashboard.Web.Wording(isForOperator: true).Of(waiting));
+        Assert.Equal(isShown, new Iridium.Dashboard.Web.Wording(isForOperator: false).OfQueued(reason) == reason);
+        Assert.Equal(reason, new Iridium.Dashboard.Web.Wording(isForOperator: true).OfQueued(reason));
     }
 
     [Fact]

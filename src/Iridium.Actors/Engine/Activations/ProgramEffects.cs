@@ -28,8 +28,8 @@ internal sealed class ProgramEffects(
     Func<HostCallRunner> createHostCalls
 ) : IDisposable
 {
-    /// <summary>Unlike fuel, storage does not free up at a known time, so a stalled program polls for it.</summary>
-    private static readonly TimeSpan StorageCheck = TimeSpan.FromSeconds(1);
+    /// <summary>Nothing announces the end of a count, so a program that waits for one polls.</summary>
+    private static readonly TimeSpan CountCheck = TimeSpan.FromMilliseconds(100);
 
     private CallSpans? _spans;
     private TokenBucket? _outputRate;
@@ -55,16 +55,12 @@ internal sealed class ProgramEffects(
             if (tenant.MayBeFull(StorageNeed.Progress))
             {
                 tenant.Storage!.Refresh();
-                return tenant.IsFull(StorageNeed.Progress)
-                    ? new Pause(
-                        ProgramStatus.Stalled,
-                        "its tenant is over its limit of stored bytes (MaxStoredBytes)",
-                        StorageCheck
-                    )
-                    : new Pause(
+                // Only a count can fail a run that grows, and the run must not outpace it.
+                if (!tenant.IsFull(StorageNeed.Progress))
+                    return new Pause(
                         ProgramStatus.Throttled,
                         "its tenant's stored bytes are being counted",
-                        StorageCheck / 10
+                        CountCheck
                     );
             }
         }

@@ -205,6 +205,12 @@ internal sealed class ProgramPlacer(
         // The store would refuse the creation, without saying why.
         if (latest is null && await HasTransferAsync(tenant).ConfigureAwait(false))
             return Suspended($"the tenant {tenant.Name}");
+        // Each new program could start two more, and none of them would grow. The inbox has admitted an event already.
+        if (
+            request.Body is not Invoke { Event: not null }
+            && await tenant.IsFullAsync(StorageNeed.Progress).ConfigureAwait(false)
+        )
+            return Fail(FailureKind.Quota, $"'{id}' was not created: {LimitFailure.FarOverStoredBytes}");
         Needs needs = await NeedsOfAsync(tenant, template, creation.Node).ConfigureAwait(false);
         request = Judge(request, needs, membership.View);
         if (FindOtherNode(request, needs, membership.View) is { } elsewhere)

@@ -201,7 +201,7 @@ internal sealed class TransmitterMachine(ITransmitterHost host, long firstCorrel
                 );
                 break;
             // The rejection of a one-way call would go unnoticed, so it waits for the operator.
-            case Failed { Kind: FailureKind.Faulted or FailureKind.StoreUnavailable or FailureKind.Quota } failure
+            case Failed { Kind: FailureKind.Faulted or FailureKind.StoreUnavailable } failure
                 when request is { Body: Invoke { Mode: CallMode.OneWay }, FailsWhenBusy: false }:
                 Coverage.Reach(RareBranch.OneWayCallHeldBack);
                 OnBusy(request, failure.Message);

@@ -97,8 +97,7 @@ internal sealed class Tenant
     /// one step computes, or by the snapshots of the programs in memory.
     /// </summary>
     public string? Overrun =>
-        IsFull(StorageNeed.Progress, tolerance: 4 * MemoryShare)
-            ? "its tenant is far over its limit of stored bytes (MaxStoredBytes)"
+        Storage?.Overshoot > 4 * MemoryShare ? "its tenant is far over its limit of stored bytes (MaxStoredBytes)"
         : IsFarOverCpuShare ? "its tenant has used far more CPU time than its fuel per second allows (MaxFuelPerSecond)"
         : null;
 
@@ -214,15 +213,15 @@ internal sealed class Tenant
     public bool MayBeFull(StorageNeed need) =>
         Limits.MaxStoredBytes is { } limit && Storage?.Estimate.HasRoom(need, 0, limit) == false;
 
-    /// <summary>Returns whether this node's last count has found no room, by more than some bytes.</summary>
-    public bool IsFull(StorageNeed need, long tolerance = 0) =>
-        Limits.MaxStoredBytes is { } limit && Storage?.Count.HasRoom(need, -tolerance, limit) == false;
+    /// <summary>Returns whether this node's last count has found no room.</summary>
+    public bool IsFull(StorageNeed need) =>
+        Limits.MaxStoredBytes is { } limit && Storage?.Count.HasRoom(need, 0, limit) == false;
 
-    /// <summary>Makes <see cref="IsFull"/> current, if the tenant may be full.</summary>
-    public async Task RefreshStorageAsync(StorageNeed need)
+    /// <summary>Like <see cref="IsFull"/>, but counts first if the tenant may be full.</summary>
+    public async ValueTask<bool> IsFullAsync(StorageNeed need)
     {
         if (Limits.MaxStoredBytes is not { } limit || Storage is not { } account)
-            return;
+            return false;
         try
         {
             await account.AdmitAsync(need, bytes: 0, limit).ConfigureAwait(false);
@@ -231,6 +230,7 @@ internal sealed class Tenant
         {
             // During an outage, the last count applies.
         }
+        return IsFull(need);
     }
 
     /// <summary>Charges CPU time that the node spends on the tenant's events to its fuel per second.</summary>

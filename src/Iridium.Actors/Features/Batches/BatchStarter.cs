@@ -31,10 +31,10 @@ internal sealed class BatchStarter(string tenant, ClientContext context, Cancell
         BatchDefinition definition = await DefineAsync(batch).ConfigureAwait(false);
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
-        if (batch.Action is JobAction.Call or JobAction.Retry)
-            await CallAdmission
-                .CheckAsync(owner, batch.Action == JobAction.Retry ? StorageNeed.Repair : StorageNeed.NewWork)
-                .ConfigureAwait(false);
+        if (batch.Action == JobAction.Call)
+            await CallAdmission.CheckAsync(owner, StorageNeed.Start).ConfigureAwait(false);
+        else if (batch.Action == JobAction.Retry)
+            CallAdmission.ThrowIfSuspended(owner);
         string deployment = batch.Query.Deployment!;
         ListedProgram? newest = await FindNewestAsync(deployment).ConfigureAwait(false);
         long total = await new BatchSelector(tenant, context, definition)

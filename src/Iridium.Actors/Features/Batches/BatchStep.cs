@@ -28,11 +28,10 @@ internal sealed class BatchStep(JobRecord job, ClientContext context, NodeServic
             return 0;
         var batch = BatchDefinition.Parse(stored);
         Tenant tenant = await node.Tenants.GetAsync(Tenant).ConfigureAwait(false);
-        bool runsPrograms = batch.Action is JobAction.Call or JobAction.Retry;
-        if (runsPrograms || (tenant.IsSuspended && batch.Action == JobAction.Cancel))
-            await CallAdmission
-                .CheckAsync(tenant, batch.Action == JobAction.Retry ? StorageNeed.Repair : StorageNeed.NewWork)
-                .ConfigureAwait(false);
+        if (batch.Action == JobAction.Call)
+            await CallAdmission.CheckAsync(tenant, StorageNeed.Start).ConfigureAwait(false);
+        else if (batch.Action is JobAction.Retry or JobAction.Cancel)
+            CallAdmission.ThrowIfSuspended(tenant);
         if (batch.Action == JobAction.Delete)
             await store.Deletions.PurgeTenantAsync(job.TenantId).ConfigureAwait(false);
         var selector = new BatchSelector(Tenant, context, batch, isExact: true);

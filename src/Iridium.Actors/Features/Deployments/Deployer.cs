@@ -299,7 +299,7 @@ internal sealed class Deployer(
         if (Names.FindInternalUse(name) is { } reserved)
             throw new DeploymentRejectedException(reserved);
         await CallAdmission
-            .CheckAsync(await node.Tenants.GetAsync(tenant).ConfigureAwait(false), StorageNeed.Repair)
+            .CheckAsync(await node.Tenants.GetAsync(tenant).ConfigureAwait(false), StorageNeed.Code)
             .ConfigureAwait(false);
         int version = current?.Version ?? 0;
         if (options.ExpectedVersion is { } expected && expected != version)

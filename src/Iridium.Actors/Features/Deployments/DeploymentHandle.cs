@@ -289,7 +289,7 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         IridiumJobs.ValidateRate(instancesPerSecond, nameof(instancesPerSecond));
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         await CallAdmission
-            .CheckAsync(await node.Tenants.GetAsync(tenant).ConfigureAwait(false), StorageNeed.Repair)
+            .CheckAsync(await node.Tenants.GetAsync(tenant).ConfigureAwait(false), StorageNeed.Code)
             .ConfigureAwait(false);
         Deployer deployer = await OpenAsync(options: null, cancellationToken).ConfigureAwait(false);
         DeploymentRecord latest = await deployer.ReadAsync().ConfigureAwait(false);

@@ -148,12 +148,13 @@ internal sealed class EventPublisher(
             )
         )
         {
-            // A handler that publishes must be able to finish, or the backlog of a full tenant could not drain.
-            long? reserve = IsOfProgram(published) && maxStoredBytes < long.MaxValue / 2 ? maxStoredBytes / 4 : 0;
+            // A run that publishes must be able to finish. The queued events count, or a script could add any number.
+            long? limit =
+                IsOfProgram(published) && maxStoredBytes is { } own ? StorageCount.CeilingOf(own) : maxStoredBytes;
             try
             {
                 await store
-                    .Database.Storage.RequireRoomAsync(tenant, pending.Bytes, maxStoredBytes + reserve, "The event")
+                    .Database.Storage.RequireRoomAsync(tenant, pending.Bytes, limit, "The event")
                     .ConfigureAwait(false);
                 pending.IsAdmitted = true;
             }

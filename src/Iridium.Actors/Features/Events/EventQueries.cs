@@ -71,9 +71,7 @@ internal sealed class EventQueries(SqlDatabase database)
             $"""
             SELECT e.number, r.number AS run, r.program, r.handler, {EventLog.HeaderColumns}, e.published_at,
                 CASE WHEN length(e.data) <= {maxBytes} THEN e.data END AS whole,
-                (SELECT n.reason FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
-                    WHERE n.tenant = r.tenant AND n.target = r.program AND n.kind = 'event'
-                    ORDER BY n.position, n.number LIMIT 1) AS reason
+                {QueuedReason.OfRun}
             {SqlText.If(query.Waiting, $"{Waiting(tenant, query)} LIMIT {limit}", withFirstQueuedRun)}
             """,
             row => new ListedEvent(row.Long("number"), Read(row, query.Waiting), row.BytesOrNull("whole"))
@@ -131,6 +129,6 @@ internal sealed class EventQueries(SqlDatabase database)
             PublishedAt = row.Time("published_at"),
             Program = row.TextOrNull("program"),
             Handler = row.TextOrNull("handler"),
-            Reason = row.LongOrNull("run") is null ? null : row.TextOrNull("reason") ?? LoggedEvent.OnItsWay,
+            Reason = QueuedReason.Read(row),
         };
 }

@@ -73,8 +73,7 @@ internal sealed class Redeliverer(string tenant, ClientContext context, NodeServ
         {
             await AdmitAsync().ConfigureAwait(false);
         }
-        catch (IridiumException obstacle)
-            when (scope.IsOfRollout && obstacle is TenantSuspendedException or QuotaExceededException)
+        catch (TenantSuspendedException obstacle) when (scope.IsOfRollout)
         {
             throw new StepPostponedException(obstacle);
         }
@@ -127,7 +126,7 @@ internal sealed class Redeliverer(string tenant, ClientContext context, NodeServ
     private async Task<Tenant> AdmitAsync()
     {
         Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
-        await CallAdmission.CheckAsync(owner, StorageNeed.Repair).ConfigureAwait(false);
+        CallAdmission.ThrowIfSuspended(owner);
         return owner;
     }
 

@@ -257,7 +257,13 @@ internal sealed class PendingCallTable(SqlDatabase database)
         int bytes = decision.Result?.Length ?? 0;
         if (bytes > SmallResultBytes)
             await database
-                .Storage.RequireRoomAsync(pending.Call.Tenant, bytes, maxStoredBytes, "The result")
+                .Storage.RequireRoomAsync(
+                    pending.Call.Tenant,
+                    bytes,
+                    maxStoredBytes,
+                    "The result",
+                    StorageNeed.Progress
+                )
                 .ConfigureAwait(false);
         bool isDecided = await WriteDecisionAsync(pending, decision, now).ConfigureAwait(false);
         database.Storage.Add(pending.Call.Tenant, bytes);

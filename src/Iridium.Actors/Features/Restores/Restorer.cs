@@ -29,7 +29,7 @@ internal sealed class Restorer(
     public async Task RestoreAsync(ProgramRecord program, RestorePoint point)
     {
         Tenant tenant = await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false);
-        await CallAdmission.CheckAsync(tenant, StorageNeed.Repair).ConfigureAwait(false);
+        CallAdmission.ThrowIfSuspended(tenant);
         DeploymentStates.RequireActive(program.Origin.Deployment, program.DeploymentState);
         RecordedHistory? history = null;
         try

@@ -11,7 +11,7 @@ namespace Iridium.Actors.Features.Runs;
 /// <param name="Number">Identifies it, and ascends in the order in which runs were first written.</param>
 internal sealed record ListedRun(long Number, string Program, ProgramRun Run)
 {
-    /// <summary>What it waits for, if its status is <see cref="RunStatus.Waiting"/> and that is known.</summary>
+    /// <summary>Why it is queued, or what it waits for if that is known; otherwise null.</summary>
     public string? WaitsFor { get; init; }
 
     /// <inheritdoc cref="RunDescription.WaitingLine"/>
@@ -249,6 +249,16 @@ internal sealed class RunTable(SqlDatabase database)
             $"SELECT status = 'retried' FROM iridium_run WHERE {IsOfCall(program, key)} ORDER BY retry LIMIT 1"
         );
 
+    /// <summary>Returns whether a run of an event has been replaced in a program's deployment.</summary>
+    public Task<bool> HasRetriedAsync(ProgramId program, long number) =>
+        database.FindAsync<bool>(
+            $"""
+            SELECT TRUE FROM iridium_run {Db.Index("iridium_run_event")}
+            WHERE tenant = {TenantTable.IdOf(program.Tenant)} AND event = {number}
+                AND {Db.Unindexed("deployment")} = {program.Deployment} AND {Db.Unindexed("status")} = 'retried' LIMIT 1
+            """
+        );
+
     public Task<IReadOnlyList<ListedRun>> ListAsync(string tenant, RunSelection query)
     {
         bool isOfEvents = query.Events is not null || query.EventNumbers is not null;
@@ -269,7 +279,7 @@ internal sealed class RunTable(SqlDatabase database)
         // The runs of a deleted program's calls are hidden until they are purged.
         return database.QueryAsync(
             $"""
-            SELECT {Columns} FROM iridium_run r {index}
+            SELECT {Columns}, {QueuedReason.OfRun} FROM iridium_run r {index}
             WHERE r.tenant = {TenantTable.IdOf(tenant)} AND {number} <= {query.From ?? long.MaxValue}
                 AND (r.event IS NOT NULL
                     OR (SELECT {CatalogTable.IsVisible} FROM iridium_program p WHERE p.instance = r.instance))
@@ -282,7 +292,11 @@ internal sealed class RunTable(SqlDatabase database)
                 {SqlText.If(query.HasFailed, $"AND r.status IN ('failed', 'retried', 'dismissed')")}
             ORDER BY {number} DESC LIMIT {query.Limit}
             """,
-            row => new ListedRun(row.Long("number"), row.Text("program"), Read(row)) { Event = row.LongOrNull("event") }
+            row => new ListedRun(row.Long("number"), row.Text("program"), Read(row))
+            {
+                Event = row.LongOrNull("event"),
+                WaitsFor = QueuedReason.Read(row),
+            }
         );
     }
 

@@ -53,7 +53,7 @@ internal sealed class SchedulePublisher(
     }
 
     private static string? FindReachedLimit(Tenant tenant) =>
-        tenant.IsFull(StorageNeed.NewWork) ? nameof(TenantLimits.MaxStoredBytes)
+        tenant.IsFull(StorageNeed.NewData) ? nameof(TenantLimits.MaxStoredBytes)
         : tenant.FuelDelay > Postponement ? nameof(TenantLimits.MaxFuelPerSecond)
         : null;
 
@@ -62,7 +62,7 @@ internal sealed class SchedulePublisher(
         try
         {
             Tenant tenant = await tenants.GetAsync(due.Tenant).ConfigureAwait(false);
-            await tenant.RefreshStorageAsync(StorageNeed.NewWork).ConfigureAwait(false);
+            await tenant.IsFullAsync(StorageNeed.NewData).ConfigureAwait(false);
             if (FindReachedLimit(tenant) is { } limit)
             {
                 if (tenant.Log.Admits(logger, due.Tenant, limit))

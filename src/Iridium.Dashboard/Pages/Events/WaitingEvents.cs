@@ -1,3 +1,4 @@
+using Iridium.Actors.Features.Events;
 using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
@@ -28,8 +29,13 @@ internal static class WaitingEvents
     {
         List<LoggedEvent> oldest = await ListAsync(visit, after: 0).Take(MaxCounted).ToListAsync(visit.Cancellation);
         DateTimeOffset overdue = DateTimeOffset.UtcNow.AddMinutes(-1);
-        LoggedEvent[] held = [.. oldest.Where(one => one.Reason != LoggedEvent.OnItsWay || one.Time < overdue)];
-        Html reasons = Each(held.CountBy(visit.Wording.Of).Take(ShownReasons), same =>
+        LoggedEvent[] held =
+        [
+            .. oldest.Where(one =>
+                one.Reason is not (QueuedReason.OnItsWay or QueuedReason.Behind) || one.Time < overdue
+            ),
+        ];
+        Html reasons = Each(held.CountBy(one => visit.Wording.OfQueued(one.Reason!)).Take(ShownReasons), same =>
             $"<li>{same.Value:N0} because {same.Key}</li>"
         );
         string count = $"{(oldest.Count == MaxCounted ? "At least " : "")}{Count(held.Length, "event")}";

@@ -201,7 +201,7 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
             string automation = one.Program!.Split('/')[0];
             Html outcome = $"""
                 <div>{Status(RunStatus.Queued)} {TitleOf(automation)}
-                  <span class="muted">because {ObstacleOf(one, automation, one.Program)}</span></div>
+                  <span class="muted">because {visit.Wording.OfQueued(one.Reason!)}</span></div>
                 """;
             return Row(
                 one.Number,
@@ -357,7 +357,7 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
             RunView.CauseOf(run),
             run.Run.StartedAt,
             None,
-            RunView.Render(visit, run, TitleOf(run.Deployment), obstacle: null, isOvertaken: false)
+            RunView.Render(visit, run, TitleOf(run.Deployment), isOvertaken: false)
         );
 
     private Html Entry(LoggedEvent logged, IEnumerable<ListedRun> runs, Func<ListedRun, bool> isOvertaken)
@@ -376,15 +376,7 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
                 : None;
             return $"""<li class="run row silence"><span class="grow muted">{why.Text}</span>{action}</li>""";
         });
-        Html outcomes = Each(runs, run =>
-            RunView.Render(
-                visit,
-                run,
-                TitleOf(run.Deployment),
-                ObstacleOf(logged, run.Deployment, run.Program),
-                isOvertaken(run)
-            )
-        );
+        Html outcomes = Each(runs, run => RunView.Render(visit, run, TitleOf(run.Deployment), isOvertaken(run)));
         return Entry(
             $"event {logged.Number}",
             EventNames.IsSystem(logged.Type) ? HeadlineOf(logged) : RunView.TypeOf(logged.Type),
@@ -400,13 +392,6 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
               <span class="muted">{Period.Clock(time)} · {Time(time)}</span></div>
               {data}{When(!runs.IsEmpty, $"""<ul class="card">{runs}</ul>""")}</li>
             """;
-
-    /// <summary>The log has the reason of an event's first queued run only.</summary>
-    private string? ObstacleOf(LoggedEvent logged, string automation, string program) =>
-        automations.Find(one => one.Name == automation) is { State: DeploymentState.Paused }
-            ? "the automation is paused"
-        : logged.Program == program ? visit.Wording.Of(logged)
-        : null;
 
     /// <summary>Says why the automations that subscribe to an event have no run for it, or that none does.</summary>
     private IEnumerable<(string Text, Deployment? Automation)> ExplainSilence(

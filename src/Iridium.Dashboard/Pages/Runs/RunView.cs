@@ -55,9 +55,8 @@ internal static class RunView
     }
 
     /// <param name="title">That of its automation.</param>
-    /// <param name="obstacle">Why it is queued, if it is.</param>
     /// <param name="isOvertaken">Whether a later event is known to have run with its variables.</param>
-    public static Html Render(Visit visit, ListedRun listed, string title, string? obstacle, bool isOvertaken)
+    public static Html Render(Visit visit, ListedRun listed, string title, bool isOvertaken)
     {
         ProgramRun run = listed.Run;
         // The script loads the steps once, and again when this changes.
@@ -75,7 +74,7 @@ internal static class RunView
               <a class="name" href="{visit.Link("automation", ("name", listed.Deployment))}">{title}</a>
               <code class="muted">{run.Cause.Function}()</code>{Status(run.Status)}
               <div class="row end grow">{Buttons(visit, listed, title, isOvertaken)}</div></div>
-              <div>{steps}</div><div>{OutcomeOf(visit, listed, obstacle)}
+              <div>{steps}</div><div>{OutcomeOf(visit, listed)}
                 {When(isOvertaken && run.Status == RunStatus.Failed, $"<p class=\"muted\">{Overtaken}</p>")}</div>
               {When(visit.SeesCluster, Details(visit, listed))}</li>
             """;
@@ -200,7 +199,7 @@ internal static class RunView
             """;
     }
 
-    private static Html OutcomeOf(Visit visit, ListedRun listed, string? obstacle)
+    private static Html OutcomeOf(Visit visit, ListedRun listed)
     {
         ProgramRun run = listed.Run;
         Html traceback = When(
@@ -220,7 +219,7 @@ internal static class RunView
             RunStatus.Failed => Notice($"<strong>{visit.Wording.Of(run.Outcome)}</strong>{traceback}", "bad"),
             RunStatus.Waiting => Notice($"<strong>{until}{limit}</strong>{place}", "warn"),
             RunStatus.Queued =>
-                $"""<p class="muted">It has not started, because {obstacle ?? "it waits for its turn"}.</p>""",
+                $"""<p class="muted">It has not started, because {visit.Wording.OfQueued(listed.WaitsFor!)}.</p>""",
             RunStatus.Succeeded => When(
                 run.Outcome is not ("" or "None"),
                 $"""<p class="muted">Returned <code>{run.Outcome}</code></p>"""

@@ -92,6 +92,12 @@ internal sealed class RequestHandler(
         // The program must not take the event by itself while it catches up, or one commit would accept it twice.
         long? starvedSince = host.Events.Starved?.Since;
         host.Events.Starved = null;
+        // A task may await this event, and a timer waits for any earlier one. Held back, neither would ever end.
+        if (isNew && call.Event!.IsOverQuota && !runtime.HasUnfinishedWork)
+        {
+            runtime.Respond(delivery, Failed.OverQuota);
+            return;
+        }
         if (isNew && FindObstacle() is { } obstacle)
         {
             host.Events.NoteRefusal(delivery, starvedSince);

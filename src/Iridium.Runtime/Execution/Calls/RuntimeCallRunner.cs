@@ -208,7 +208,7 @@ internal sealed class RuntimeCallRunner(
                 return;
         }
         if (current.Step != LoopStep.None)
-            current.RenewFuel();
+            current.NoteTaskEnded();
     }
 
     /// <summary>Returns whether an event would begin next, if it passed the calls that came after it.</summary>
@@ -289,6 +289,15 @@ internal sealed class RuntimeCallRunner(
     /// <inheritdoc cref="PythonCalls.AbortIfOutOfMemory"/>
     public CallResult? AbortIfOutOfMemory(RuntimeMachine current, HostCallRequest request) =>
         Driver.AbortIfOutOfMemory(request) is { } exceeded ? current.Failed(exceeded) : null;
+
+    /// <summary>Aborts the running code as if it had used up its fuel, and names the limit of stored bytes.</summary>
+    public CallResult AbortOvergrown(RuntimeMachine current)
+    {
+        Driver.Continue(fuelLeft: 0, current.Function is null, out PythonException? failure);
+        return current.Failed(
+            new LimitException(LimitFailure.StoredBytes, "") { Location = ((LimitException)failure!).Location }
+        );
+    }
 
     /// <summary>Handles the end of the top-level code, a plain call or a step.</summary>
     public void Finish(RuntimeMachine current, CallResult result)

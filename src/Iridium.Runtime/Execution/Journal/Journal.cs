@@ -183,6 +183,20 @@ internal sealed class Journal(OutputGate gate, ProgramSnapshot snapshot, long se
         return true;
     }
 
+    /// <summary>Returns whether the code is aborted at the request that it has reached with this much fuel.</summary>
+    /// <param name="isWanted">The decision of a live program. A replay follows the record of it.</param>
+    public bool Aborts(long fuel, bool isWanted)
+    {
+        if (!IsLive)
+            return _replay.TryPeek(out JournalRecord? next)
+                && next.HasAbortedAt
+                && next.AbortedAt == fuel
+                && TryReplay(isBlocked: true, out _);
+        if (isWanted)
+            Record(new JournalRecord { AbortedAt = fuel });
+        return isWanted;
+    }
+
     /// <summary>Makes the next commit have an entry with the progress, even one without records.</summary>
     public void RequireEntry()
     {
@@ -234,5 +248,5 @@ internal sealed class Journal(OutputGate gate, ProgramSnapshot snapshot, long se
 
     private static bool MustBeReached(JournalRecord record) =>
         record is { ClockRead.Count: > 0 } or { HostCallCompleted: not null } or { HasProgramAddressed: true }
-        || record is { Exited: not null } or { ReplacesState: true };
+        || record is { Exited: not null } or { HasAbortedAt: true } or { ReplacesState: true };
 }

@@ -39,6 +39,7 @@ internal abstract partial class Workload(Simulation world, Clients clients)
             new WakeWorkload(world, clients),
             new DeadlockWorkload(world, clients),
             new OrphanWorkload(world, clients),
+            new QuotaWorkload(world, clients),
             new BindingWorkload(world, clients),
             new JobWorkload(world, clients),
             new SilentFailureWorkload(world, clients),

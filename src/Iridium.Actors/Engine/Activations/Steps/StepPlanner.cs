@@ -105,6 +105,10 @@ internal sealed class StepPlanner(
                 Slices = activation.Tenant.FuelRate is null ? SlicesPerStep : 1,
                 FiresTimers = !IsLeaving && !activation.Tenant.IsSuspended,
                 HoldsSchedules = pace != Pace.Running && host.FindLimit() is not null,
+                IsOvergrown =
+                    activation.IsNamed
+                    && activation.Tenant.Storage?.IsOvergrown(activation.Record.Instance, steps.Check!.RecoveryBytes)
+                        == true,
                 Commit =
                     !mayCommit ? CommitRule.Never
                     : wantsCommit ? CommitRule.Always

@@ -75,7 +75,7 @@ internal sealed class BlobTable(SqlDatabase database)
         }
         if (bytes > 0)
             await database
-                .Storage.RequireRoomAsync(owner.Tenant, bytes, maxStoredBytes, "The code", StorageNeed.Repair)
+                .Storage.RequireRoomAsync(owner.Tenant, bytes, maxStoredBytes, "The code", StorageNeed.Code)
                 .ConfigureAwait(false);
         await database
             .WriteAsync("blob", async transaction =>

@@ -18,12 +18,18 @@ namespace Iridium.Actors.Engine.Store;
 /// A node does not see what the others add. It counts before it admits more than a quarter of the limit, so a tenant
 /// overshoots by at most that much for each node, plus what is being written during a count.
 /// </para>
-/// <para>A tenant that this node neither changes nor refuses has no timer, and is never counted.</para>
+/// <para>A tenant far below its limit to which this node adds little has no timer, and is not counted.</para>
 /// </remarks>
 internal sealed class StorageAccount(string tenant, SqlDatabase database, SemaphoreSlim scans, ILogger logger)
 {
-    /// <summary>Keeps a tiny limit from having every commit counted.</summary>
+    /// <summary>Keeps a tiny limit, or an event now and then, from having every commit counted.</summary>
     private const long MinShareBytes = 64 << 10;
+
+    /// <summary>Lets a run above the ceiling make the few small requests with which it would end.</summary>
+    private const long MaxGrowthBytes = 16 << 10;
+
+    /// <summary>Beyond this many sizes, all are forgotten, which lets each program grow a little more.</summary>
+    private const int MaxSizes = 100_000;
 
     /// <summary>Each time that a count has read this many rows, the pause after it is a second longer.</summary>
     private const double RowsPerSecond = 20_000;
@@ -54,8 +60,16 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, Semaph
     /// </summary>
     private long _admitted;
 
-    private bool _isChanged;
+    /// <summary>Whether rows have been deleted or have become history. Only a count can tell how many.</summary>
+    private bool _hasShrunk;
+
     private bool _isWatching;
+
+    /// <summary>What each program stored when it first ran above the ceiling; null below that.</summary>
+    private Dictionary<long, long>? _sizes;
+
+    /// <summary>What the tenant stored when this node learned its limit, which can be far lower.</summary>
+    private long _inherited;
 
     /// <param name="Budget">For history; null if the tenant has the default.</param>
     private sealed record TenantRow(long Id, long StoredBytes, long HistoryBytes, long? Budget);
@@ -90,6 +104,18 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, Semaph
 
     public bool MayBeNearlyFull => Estimate.Stored * 100 / HealthSweep.NearlyFullPercent >= _limits?.MaxStoredBytes;
 
+    /// <summary>By how much its programs have passed the ceiling, apart from what they had stored before.</summary>
+    public long? Overshoot =>
+        _limits?.MaxStoredBytes is { } limit && Count is var count
+            ? count.Stored - count.Queued - Math.Max(StorageCount.CeilingOf(limit), _inherited)
+            : null;
+
+    /// <summary>Other nodes learn of growth only from a count, so one precedes the end of this node's share.</summary>
+    private bool IsUrgent => _added > _limits?.MaxStoredBytes / 16 || Estimate.History > _limits?.MaxHistoryBytes;
+
+    private bool IsWorthCounting =>
+        _hasShrunk || _added + _addedHistory > MinShareBytes || IsUrgent || (_added > 0 && MayBeNearlyFull);
+
     private long Uncounted => Math.Max(_added, _admitted);
 
     private TimeSpan Pause => MinPause * (1 + _count.Rows / RowsPerSecond);
@@ -105,28 +131,56 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, Semaph
         lock (_gate)
         {
             hasNewBudget = limits.MaxHistoryBytes != _limits?.MaxHistoryBytes;
+            if (limits.MaxStoredBytes != _limits?.MaxStoredBytes)
+                _inherited = usage.StoredBytes;
             _observed = new StorageCount(usage.StoredBytes, usage.HistoryBytes);
             _limits = limits;
             _defaultLimit = defaultLimit;
         }
         if (hasNewBudget && Estimate.History > limits.MaxHistoryBytes)
-            Add(0, 0);
+            NoteChange();
+    }
+
+    /// <inheritdoc cref="StorageMeter.NoteChange"/>
+    public void NoteChange()
+    {
+        lock (_gate)
+            _hasShrunk = true;
+        Add(0, 0);
+    }
+
+    /// <summary>Returns whether a program has grown since its tenant passed the ceiling.</summary>
+    /// <remarks>The size outlasts the activation, or a program that sleeps between steps could grow on.</remarks>
+    /// <param name="bytes">The size of its snapshot, and of its journal since then.</param>
+    public bool IsOvergrown(long instance, long bytes)
+    {
+        lock (_gate)
+        {
+            if (_limits?.MaxStoredBytes is not { } limit || _count.HasRoom(StorageNeed.Progress, 0, limit))
+            {
+                _sizes = null;
+                return false;
+            }
+            if (_sizes is not { Count: < MaxSizes })
+                _sizes = [];
+            _sizes.TryAdd(instance, bytes);
+            return bytes - _sizes[instance] > MaxGrowthBytes;
+        }
     }
 
     public void Add(long storedBytes, long historyBytes)
     {
-        bool wasWatching;
+        bool mustWatch;
         bool mustCount;
         lock (_gate)
         {
             _added += storedBytes;
             _addedHistory += historyBytes;
-            _isChanged = true;
-            wasWatching = _isWatching;
-            _isWatching = true;
+            mustWatch = !_isWatching && IsWorthCounting;
+            _isWatching |= mustWatch;
             mustCount = _counting is null && _limits?.MaxStoredBytes is { } limit && _added > ShareOf(limit);
         }
-        if (!wasWatching)
+        if (mustWatch)
             _ = WatchAsync();
         if (mustCount)
             _ = TryAsync(JoinCountAsync);
@@ -232,18 +286,19 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, Semaph
             {
                 if (!IsMaintenanceDue(rested))
                     continue;
-                _isChanged = false;
+                _hasShrunk = false;
                 _routineAt = null;
             }
             TimeSpan began = database.Environment.Elapsed;
             // A count that runs into the store's timeout must not occupy a reader again at once.
-            if (!await TryAsync(MaintainAsync).ConfigureAwait(false))
+            bool hasSucceeded = await TryAsync(MaintainAsync).ConfigureAwait(false);
+            if (!hasSucceeded)
                 await Task.Delay(10 * (database.Environment.Elapsed - began), database.Environment.Time)
                     .ConfigureAwait(false);
             rested = TimeSpan.Zero;
             lock (_gate)
             {
-                _isWatching = _isChanged;
+                _isWatching = hasSucceeded && (_hasShrunk || _added + _addedHistory > 0) && IsWorthCounting;
                 if (!_isWatching)
                     return;
             }
@@ -252,13 +307,9 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, Semaph
 
     private bool IsMaintenanceDue(TimeSpan rested)
     {
-        // Other nodes learn of growth only from a count, so one is made well before this node's share is used.
-        bool hasGrown = _added > _limits?.MaxStoredBytes / 16;
-        bool mayExceedBudget = Estimate.History > _limits?.MaxHistoryBytes;
-        bool isUrgent = hasGrown || mayExceedBudget;
-        if (_countedAt is not null && rested < (isUrgent ? Pause : MaxPauses * Pause))
+        if (_countedAt is not null && rested < (IsUrgent ? Pause : MaxPauses * Pause))
             return false;
-        if (isUrgent || MayBeNearlyFull)
+        if (IsUrgent || MayBeNearlyFull)
             return true;
         _routineAt ??= database.Storage.ReserveRoutineCount();
         return database.Environment.Elapsed >= _routineAt;

@@ -6,33 +6,36 @@ internal enum StorageKind
     State,
     Code,
 
-    /// <summary>Work that waits for programs, and goes away when they run.</summary>
-    Backlog,
+    /// <summary>Events whose handlers have yet to start.</summary>
+    Queued,
 }
 
-/// <summary>What needs room. A full tenant gets no new work, but has reserves with which it can free itself.</summary>
+/// <summary>What needs room. A limit stops new work, and never makes the work that has started wait.</summary>
 internal enum StorageNeed
 {
-    /// <summary>A call, an event or anything else that a client adds.</summary>
-    NewWork,
+    /// <summary>An event, or anything else that a client stores.</summary>
+    NewData,
 
-    /// <summary>Programs that continue the work which was admitted.</summary>
+    /// <summary>A new run: a client's call, or the handler of an event.</summary>
+    Start,
+
+    /// <summary>What a run adds after its start. Without room, that run fails.</summary>
     Progress,
 
-    /// <summary>A deploy, an upgrade, a retry or a restore.</summary>
-    Repair,
+    /// <summary>A deploy or an upgrade.</summary>
+    Code,
 }
 
 /// <summary>What a tenant stores, in bytes.</summary>
-/// <param name="Stored">Everything but history, including <see cref="Code"/> and <see cref="Backlog"/>.</param>
+/// <param name="Stored">Everything but history, including <see cref="Code"/> and <see cref="Queued"/>.</param>
 internal readonly record struct StorageCount(long Stored, long History)
 {
-    /// <summary>Lets a tenant with a very small limit deploy a script with its imports.</summary>
-    private const long MinRepairBytes = 1 << 20;
+    /// <summary>Lets a tenant with a very small limit deploy a script, and finish its runs.</summary>
+    private const long MinReserveBytes = 1 << 20;
 
     public long Code { get; init; }
 
-    public long Backlog { get; init; }
+    public long Queued { get; init; }
 
     /// <summary>The rows that were read, as a measure of what the next count will cost.</summary>
     public long Rows { get; init; }
@@ -40,16 +43,20 @@ internal readonly record struct StorageCount(long Stored, long History)
     /// <summary>The deployment with the most stored bytes; null if none has any.</summary>
     public (string Name, long Bytes)? Largest { get; init; }
 
+    /// <summary>Returns up to how many bytes the runs that have started may grow: four times the limit.</summary>
+    public static long CeilingOf(long limit) => Math.Max(4 * Math.Min(limit, long.MaxValue / 8), MinReserveBytes);
+
     /// <summary>Returns whether more bytes fit.</summary>
     /// <remarks>
-    /// Progress ignores the backlog, which could otherwise never drain. A repair is possible however much else is
-    /// stored, as long as the code alone fits into the reserve: the program to be fixed may have overshot by far.
+    /// Runs ignore the queued events, which only runs can remove. A deploy is possible however much else is stored, as
+    /// long as the code alone fits into the reserve: the program to be fixed may have overshot by far.
     /// </remarks>
     public bool HasRoom(StorageNeed need, long bytes, long limit) =>
         need switch
         {
-            StorageNeed.Progress => Stored - Backlog + bytes - limit <= limit / 4,
-            StorageNeed.Repair => Math.Min(Stored - limit, Code) + bytes <= Math.Max(limit / 2, MinRepairBytes),
+            StorageNeed.Start => Stored - Queued + bytes <= limit,
+            StorageNeed.Progress => Stored - Queued + bytes <= CeilingOf(limit),
+            StorageNeed.Code => Math.Min(Stored - limit, Code) + bytes <= Math.Max(limit / 2, MinReserveBytes),
             _ => Stored + bytes <= limit,
         };
 

@@ -31,7 +31,7 @@ internal sealed class StorageMeter(SqlDatabase database, ILogger logger)
         long bytes,
         long? maxStoredBytes,
         string subject,
-        StorageNeed need = StorageNeed.NewWork
+        StorageNeed need = StorageNeed.NewData
     )
     {
         if (
@@ -57,7 +57,7 @@ internal sealed class StorageMeter(SqlDatabase database, ILogger logger)
     /// <summary>
     /// Has a tenant counted again in the background, because rows were deleted or have become history.
     /// </summary>
-    public void NoteChange(string tenant) => Add(tenant, 0);
+    public void NoteChange(string tenant) => this[tenant].NoteChange();
 
     /// <summary>Returns when a count that no limit depends on may start. Those of all tenants take turns.</summary>
     public TimeSpan ReserveRoutineCount()

@@ -54,7 +54,7 @@ internal sealed class StorageScan(SqlDatabase database, SemaphoreSlim permits, l
         return new StorageCount(kinds.Values.Sum(), history)
         {
             Code = kinds.GetValueOrDefault(StorageKind.Code),
-            Backlog = kinds.GetValueOrDefault(StorageKind.Backlog),
+            Queued = kinds.GetValueOrDefault(StorageKind.Queued),
             Rows = rows,
             Largest =
                 deployments.Count == 0 ? null : deployments.Select(one => (one.Key, one.Value)).MaxBy(one => one.Value),
@@ -92,8 +92,21 @@ internal sealed class StorageScan(SqlDatabase database, SemaphoreSlim permits, l
         }
     }
 
-    private static StoredPortion Read(SqlRow row, StorageKind kind, string? deployment, long? instance = null) =>
-        new(kind, deployment, instance, row.LongOrNull("period"), row.Long("bytes"), row.Long("row_count"));
+    private static StoredPortion Read(SqlRow row, string? deployment, long? instance = null) =>
+        new(
+            (StorageKind)row.Int("storage_kind"),
+            deployment,
+            instance,
+            row.LongOrNull("period"),
+            row.Long("bytes"),
+            row.Long("row_count")
+        );
+
+    private static SqlText KindOf(StoreTable table) =>
+        $"""
+            CASE WHEN {StoreTable.Expand(table.IsQueued)} THEN {(long)StorageKind.Queued:literal}
+                ELSE {(long)table.Kind:literal} END AS storage_kind
+            """;
 
     private async Task<T> MeasureAsync<T>(Func<SqlTransaction, ValueTask<T>> body)
     {
@@ -104,14 +117,13 @@ internal sealed class StorageScan(SqlDatabase database, SemaphoreSlim permits, l
     /// <summary>Measures the rows that are not part of a program.</summary>
     private async ValueTask<List<StoredPortion>> MeasureSharedAsync(SqlTransaction transaction, Periods periods)
     {
-        List<SqlQuery<StoredPortion>> sums = [Add(SumBlobs(), StorageKind.Code)];
+        List<SqlQuery<StoredPortion>> sums = [Add(SumBlobs())];
         foreach (StoreTable table in StoreTable.All.Where(table => table is { IsPartOfProgram: false, IsPaged: false }))
-            sums.Add(Add(Sum(table, table.Deployment, periods, SqlText.Empty), table.Kind));
+            sums.Add(Add(Sum(table, table.Deployment, periods, SqlText.Empty)));
         await transaction.FlushAsync();
         return [.. sums.SelectMany(sum => sum.Rows)];
 
-        SqlQuery<StoredPortion> Add(SqlText sum, StorageKind kind) =>
-            transaction.Add(sum, row => Read(row, kind, row.TextOrNull("cause")));
+        SqlQuery<StoredPortion> Add(SqlText sum) => transaction.Add(sum, row => Read(row, row.TextOrNull("cause")));
     }
 
     /// <returns>The portions, and the number up to which they reach.</returns>
@@ -126,11 +138,13 @@ internal sealed class StorageScan(SqlDatabase database, SemaphoreSlim permits, l
         long? last = await transaction.FindAsync<long?>($"{numbers} ORDER BY number LIMIT 1 OFFSET {PageRows - 1}");
         SqlText isInPage = $"AND r.number > {after} AND r.number <= {last ?? long.MaxValue}";
         List<StoredPortion> page = await transaction.QueryAsync(Sum(table, table.Deployment, periods, isInPage), row =>
-            Read(row, table.Kind, row.TextOrNull("cause"))
+            Read(row, row.TextOrNull("cause"))
         );
         // Rows that count for nothing have still cost time.
         if (last is not null)
-            page.Add(new StoredPortion(table.Kind, null, null, null, Bytes: 0, PageRows - page.Sum(one => one.Rows)));
+            page.Add(
+                new StoredPortion(StorageKind.State, null, null, null, Bytes: 0, PageRows - page.Sum(one => one.Rows))
+            );
         return (page, last ?? long.MaxValue);
     }
 
@@ -144,28 +158,28 @@ internal sealed class StorageScan(SqlDatabase database, SemaphoreSlim permits, l
         StoreTable catalog = StoreTable.Programs;
         List<(string Name, StoredPortion Row)> page = await transaction.QueryAsync(
             $"""
-            SELECT r.name, r.instance, {StoreTable.Expand(catalog.Deployment)} AS cause,
+            SELECT r.name, r.instance, {StoreTable.Expand(catalog.Deployment)} AS cause, {KindOf(catalog)},
                 {periods.Of(catalog)} AS period, {StoreTable.Expand(catalog.Size)} AS bytes, 1 AS row_count
             FROM iridium_program r {Db.ByName} WHERE r.tenant = {tenant} AND r.name > {after}
             ORDER BY r.name LIMIT {PageSize:literal}
             """,
-            row => (row.Text("name"), Read(row, catalog.Kind, row.TextOrNull("cause"), row.Long("instance")))
+            row => (row.Text("name"), Read(row, row.TextOrNull("cause"), row.Long("instance")))
         );
         Dictionary<long, StoredPortion> programs = page.ToDictionary(one => one.Row.Instance!.Value, one => one.Row);
         SqlText isInPage = $"AND r.instance IN {programs.Keys.ToArray()}";
         List<SqlQuery<StoredPortion>> sums = [];
         foreach (StoreTable table in StoreTable.All.Where(table => table.IsPartOfProgram))
-            sums.Add(transaction.Add(Sum(table, "@instance", periods, isInPage), row => ReadPart(row, table)));
+            sums.Add(transaction.Add(Sum(table, "@instance", periods, isInPage), ReadPart));
         await transaction.FlushAsync();
         return (
             [.. programs.Values, .. sums.SelectMany(sum => sum.Rows)],
             page.Count == PageSize ? page[^1].Name : null
         );
 
-        StoredPortion ReadPart(SqlRow row, StoreTable table)
+        StoredPortion ReadPart(SqlRow row)
         {
             StoredPortion program = programs[row.Long("cause")];
-            StoredPortion part = Read(row, table.Kind, program.Deployment, program.Instance);
+            StoredPortion part = Read(row, program.Deployment, program.Instance);
             return part with { Period = part.Period ?? program.Period };
         }
     }
@@ -175,14 +189,14 @@ internal sealed class StorageScan(SqlDatabase database, SemaphoreSlim permits, l
     /// </remarks>
     private SqlText Sum(StoreTable table, string cause, Periods periods, SqlText filter) =>
         $"""
-            SELECT cause, period, CAST(SUM(bytes) AS BIGINT) AS bytes, COUNT(*) AS row_count FROM (
-                SELECT {StoreTable.Expand(cause)} AS cause, {periods.Of(table)} AS period,
+            SELECT cause, period, storage_kind, CAST(SUM(bytes) AS BIGINT) AS bytes, COUNT(*) AS row_count FROM (
+                SELECT {StoreTable.Expand(cause)} AS cause, {periods.Of(table)} AS period, {KindOf(table)},
                     {StoreTable.Expand(table.Size)} AS bytes
                 FROM {SqlText.Raw(table.Name)} r
                 WHERE r.tenant = {SqlText.If(table.HasTenantName, $"{name}", $"{tenant}")}
                     AND {StoreTable.Expand(table.IsCounted)} {filter}
                 LIMIT {long.MaxValue:literal}) measured
-            GROUP BY cause, period
+            GROUP BY cause, period, storage_kind
             """;
 
     /// <summary>A tenant pays once for all of each blob that it uses, so its usage does not depend on others.</summary>
@@ -203,6 +217,7 @@ internal sealed class StorageScan(SqlDatabase database, SemaphoreSlim permits, l
                     SELECT l.piece, w.cause FROM wholes w CROSS JOIN iridium_blob_piece l WHERE l.whole = w.hash) parts
                 GROUP BY hash)
             SELECT cause, CAST(NULL AS BIGINT) AS period, COUNT(*) AS row_count,
+                {(long)StorageKind.Code:literal} AS storage_kind,
                 CAST(SUM({BlobRowBytes:literal} * uses
                     + COALESCE((SELECT length(b.data) FROM iridium_blob b
                         WHERE b.hash = used.hash), 0)) AS BIGINT) AS bytes

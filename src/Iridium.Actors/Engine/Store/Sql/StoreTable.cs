@@ -29,6 +29,11 @@ internal sealed partial record StoreTable(string Name, string Size)
             WHERE u.tenant = @tenant AND u.event = @number)
         """;
 
+    private const string HasQueuedRun = """
+        (SELECT MAX(CASE WHEN u.status = 'queued' THEN 1 END) FROM iridium_run u
+            WHERE u.tenant = @tenant AND u.event = @number) = 1
+        """;
+
     private const string RunsOfEvent = """
         (SELECT COALESCE(SUM(300 + 4 * length(u.program) + length(u.cause)
             + COALESCE(length(u.outcome), 0) + COALESCE(length(u.traceback), 0)
@@ -121,7 +126,7 @@ internal sealed partial record StoreTable(string Name, string Size)
         new("iridium_event", $"300 + #id + #type + #source + 2 * #subject + #data + {RunsOfEvent}")
         {
             IsPaged = true,
-            Kind = StorageKind.Backlog,
+            IsQueued = HasQueuedRun,
             IsCounted = "@data IS NOT NULL",
             History = ($"{UnfinishedDeployment} IS NULL", "@published_at"),
             Deployment = UnfinishedDeployment,
@@ -129,7 +134,6 @@ internal sealed partial record StoreTable(string Name, string Size)
         },
         new("iridium_run", "300 + 2 * #deployment + 2 * #program + #handler + #cause + #outcome + #traceback")
         {
-            Kind = StorageKind.Backlog,
             IsPaged = true,
             IsCounted = "@event IS NULL",
             History = ("@ended_at IS NOT NULL", "@started_at"),
@@ -141,7 +145,7 @@ internal sealed partial record StoreTable(string Name, string Size)
         new("iridium_inbox", "200 + 2 * #key + 2 * #target + 2 * #awaits + #function + #reason + #arguments")
         {
             IsCounted = "@kind <> 'health'",
-            Kind = StorageKind.Backlog,
+            IsQueued = "@kind = 'event'",
             Deployment = "@deployment",
             IsDeletedWithTenant = true,
         },
@@ -149,6 +153,9 @@ internal sealed partial record StoreTable(string Name, string Size)
 
     /// <summary>What its rows count as, unless they are history.</summary>
     public StorageKind Kind { get; init; }
+
+    /// <summary>The condition that a row counts as <see cref="StorageKind.Queued"/> instead.</summary>
+    public string IsQueued { get; init; } = "FALSE";
 
     /// <summary>The condition that a row is history, and the time by which it is removed; null if none is.</summary>
     public (string Condition, string Time)? History { get; init; }

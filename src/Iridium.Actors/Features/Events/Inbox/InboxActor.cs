@@ -145,20 +145,35 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
         IRequest body = InboxPolicy.RequestOf(row, page.Subscriber);
         if (body is FailuresClosed && await store.FindProgramAsync(row.Target).ConfigureAwait(false) is { } program)
             body = new FailuresClosed(program.Instance, program.DismissedFailures);
-        // Only an event with a handler creates its instance. A watcher that was deleted stays deleted.
-        PendingRequest request = body is Invoke { Event: not null, Function: not "" }
+        if (
+            body is Invoke { Event: { } mark, Function: not "" } call
+            && await IsOverQuotaAsync(store, row).ConfigureAwait(false)
+        )
+            body = call with { Event = mark with { IsOverQuota = true } };
+        // Only an event that may start a handler creates its instance. A watcher that was deleted stays deleted.
+        PendingRequest request = body is Invoke { Event.IsOverQuota: false, Function: not "" }
             ? new(row.Target, body) { FailsWhenBusy = true, LatestDeletion = page.LatestDeletion }
             : new(row.Target, body) { FailsWhenBusy = true, Creation = null };
         try
         {
-            return await _parts
+            IResponse response = await _parts
                 .Transmitter.SendAsync(request, SendTimeout, CancellationToken.None)
                 .ConfigureAwait(false);
+            bool hasNoInstance = response is Failed { Kind: FailureKind.NotFound or FailureKind.Ended };
+            return hasNoInstance && body is Invoke { Event.IsOverQuota: true } ? Failed.OverQuota : response;
         }
         catch (IridiumTimeoutException late)
         {
             return new Failed(FailureKind.NodeUnavailable, late.Message);
         }
+    }
+
+    /// <remarks>A redelivery counts as started, because a failed run keeps its bytes until its repair.</remarks>
+    private async ValueTask<bool> IsOverQuotaAsync(ProgramStore store, InboxRow row)
+    {
+        Tenant tenant = await _parts.Tenants.GetAsync(row.Target.Tenant).ConfigureAwait(false);
+        return await tenant.IsFullAsync(StorageNeed.Start).ConfigureAwait(false)
+            && !await store.Runs.HasRetriedAsync(row.Target, row.Event).ConfigureAwait(false);
     }
 
     /// <summary>Like <see cref="Run"/>, with a permit of the tenant that the operation is for.</summary>

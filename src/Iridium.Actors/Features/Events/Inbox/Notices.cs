@@ -129,7 +129,9 @@ internal sealed class Notices(SqlDatabase database)
     {
         string tenant = watch.Target.Tenant;
         long bytes = EventLog.RowBytes + watch.Arguments!.Length;
-        await database.Storage.RequireRoomAsync(tenant, bytes, maxStoredBytes, "The watch").ConfigureAwait(false);
+        await database
+            .Storage.RequireRoomAsync(tenant, bytes, maxStoredBytes, "The watch", StorageNeed.Progress)
+            .ConfigureAwait(false);
         SqlText hasEnded = $"""
             NOT COALESCE((SELECT {StoredStatus.IsAlive("p")} FROM iridium_program p
                 WHERE p.tenant = iridium_tenant.id AND p.name = {watch.Awaits} {Db.Lock}), FALSE)

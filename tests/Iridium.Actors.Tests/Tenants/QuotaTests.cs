@@ -1,0 +1,193 @@
+using System.Security.Cryptography;
+using Iridium.Actors.Tests.Events;
+using static Iridium.Tests.TestNode;
+
+namespace Iridium.Actors.Tests.Tenants;
+
+/// <summary><c>MaxStoredBytes</c> stops new runs, and never makes one wait that has started.</summary>
+public sealed class QuotaTests : EventTest
+{
+    private const string Imports = "import os\nkept = []\n";
+
+    [Fact]
+    public async Task Started_runs_finish_with_their_calls_sends_and_timers_while_new_ones_are_queued()
+    {
+        await DeployAsync("box", "def put(text): note(text)");
+        ProgramHandle app = await DeployAsync(
+            "app",
+            """
+            is_open = False
+            def ring(): note("timer")
+
+            @on("go", per="subject")
+            async def go(event):
+                note("began")
+                await until(lambda: is_open)
+                await call(instance("box", "a").put, "call")
+                send(instance("box", "b").put, "send")
+                send(ring, after=0.01)
+
+            @on("open", per="subject")
+            def open_up(event):
+                global is_open
+                is_open = True
+            """
+        );
+        await PublishAsync("go", subject: "started");
+        await PublishAsync("open", subject: "idle");
+        await NotesAsync("began");
+        await RunsAsync(RunStatus.Succeeded, 1);
+        await SetStateAsync(DeploymentState.Paused);
+        await PublishAsync("go", subject: "new");
+        await PublishAsync("go", subject: "idle");
+        await PublishAsync("open", subject: "started");
+
+        await LimitAsync(1);
+        await SetStateAsync(DeploymentState.Active);
+
+        await Until(() => Notes.Count == 3);
+        Assert.Equal(["call", "send", "timer"], Notes.Order());
+        await Until(async () => (await QueuedAsync()).Count(reason => reason.Contains("MaxStoredBytes")) == 2);
+        await Assert.ThrowsAsync<ProgramNotFoundException>(() => Client.GetProgram("app", "new").DescribeAsync());
+        await Assert.ThrowsAsync<QuotaExceededException>(() => app.Call("ring"));
+        Notes.Clear();
+        await LimitAsync(null);
+        await Until(() => Notes.Count(note => note == "began") == 2);
+    }
+
+    [Fact]
+    public async Task The_bytes_of_queued_events_prevent_no_start()
+    {
+        ProgramHandle other = await DeployAsync("other", "def ping(): pass");
+        await DeployAsync("app", "@on('go')\ndef go(event): note('done')");
+        await SetStateAsync(DeploymentState.Paused);
+        for (int count = 0; count < 30; count++)
+            await PublishAsync("go", RandomNumberGenerator.GetHexString(100_000));
+
+        await LimitAsync(700_000);
+
+        await Assert.ThrowsAsync<QuotaExceededException>(() => PublishAsync("go"));
+        await other.Call("ping");
+        await SetStateAsync(DeploymentState.Active);
+        await Until(() => Notes.Count == 30);
+    }
+
+    [Fact]
+    public async Task A_failed_run_is_redelivered_above_the_limit()
+    {
+        await DeployAsync("app", "@on('go')\ndef go(event): 1 / 0");
+        await PublishAsync("go", subject: "a");
+        await RunsAsync(RunStatus.Failed, 1);
+        await ForceAsync("@on('go')\ndef go(event): note('repaired')");
+        await LimitAsync(1);
+
+        await Client.GetDeploymentHandle("app").StartRedeliveryAsync(new() { Subject = "a", Again = true });
+
+        await NotesAsync("repaired");
+    }
+
+    [Theory]
+    [InlineData("def go():\n    while True: kept.append(instance('box').make())")]
+    [InlineData("async def go():\n    while True: await call(instance('box').make); await asyncio.sleep(0.01)")]
+    [InlineData("def go(): kept.append(instance('box').make()); send(go)")]
+    [InlineData("def go():\n    for key in range(10**9): send(instance('box', str(key)).keep, os.urandom(20_000))")]
+    public async Task At_four_times_the_limit_a_run_that_grows_fails_and_one_that_does_not_continues(string source)
+    {
+        await DeployAsync("box", $"{Imports}def make(): return os.urandom(20_000)\ndef keep(data): kept.append(data)");
+        ProgramHandle app = await DeployAsync("app", Imports + source);
+        ProgramHandle quiet = await DeployAsync("quiet", "def go(): wait(); note('a'); note('b')");
+        await quiet.SendAsync("go", []);
+        await LimitAsync(await StoredAsync() + 50_000);
+
+        await app.SendAsync("go", []);
+
+        await Until(async () =>
+            await Client
+                .ListRunsAsync(new() { Status = RunStatus.Failed, Deployment = "app" })
+                .AnyAsync(run => run.Reason!.StartsWith("go() was aborted") && run.Reason.Contains("MaxStoredBytes"))
+        );
+        Released.SetResult();
+        await NotesAsync("a", "b");
+    }
+
+    /// <summary>A retry replays the run up to its abort.</summary>
+    [Fact]
+    public async Task A_run_that_has_grown_too_much_is_retried_under_a_higher_limit()
+    {
+        await DeployAsync("box", $"{Imports}def make(): return os.urandom(50_000)");
+        ProgramHandle app = await DeployAsync(
+            "app",
+            """
+            async def go():
+                note("began")
+                for _ in range(60):
+                    await call(instance("box").make)
+                    await asyncio.sleep(0.001)
+                note("ended")
+            """
+        );
+        await LimitAsync(await StoredAsync() + 50_000);
+        await app.SendAsync("go", []);
+        await Until(app, described => described.LastFailure?.Message.Contains("MaxStoredBytes") == true);
+
+        await LimitAsync(null);
+        await app.RetryAsync();
+
+        await NotesAsync("began", "ended");
+    }
+
+    [Theory]
+    [InlineData("for key in range(10**9): send(instance('box', str(key)).grow, os.urandom(2000), 0)")]
+    [InlineData("send(instance('box', 'x').grow, os.urandom(2000), 2)")]
+    public async Task A_script_that_starts_programs_without_end_is_stopped(string source)
+    {
+        await DeployAsync(
+            "box",
+            $"{Imports}def grow(data, count):\n"
+                + "    for key in range(count): send(instance('box', info().key + str(key)).grow, data, count)"
+        );
+        long limit = await StoredAsync() + 200_000;
+        await LimitAsync(limit);
+
+        ProgramHandle script = await Tenant.SpawnAsync(Prelude + Imports + source, new() { Name = "flood" });
+
+        await Until(async () =>
+            await Client
+                .ListProgramsAsync()
+                .AnyAsync(one => one.LastFailure?.Message.Contains("MaxStoredBytes") == true)
+        );
+        await Until(script, described => described.EndedAt is not null);
+        await Until(async () => await Client.ListProgramsAsync().AllAsync(one => one.Pending == 0));
+        Assert.InRange(await StoredAsync(), limit, 8 * limit);
+    }
+
+    [Fact]
+    public async Task A_queued_run_always_has_its_reason()
+    {
+        await StartNodeAsync();
+        await DeployAsync("app", Sync);
+        foreach (string data in (string[])["slow", "second", "third"])
+            await PublishAsync("sync", data, "a");
+        await PauseForGoodAsync("still handling");
+        Assert.Equal(Enumerable.Repeat("sync() is still handling the previous event", 2), await QueuedAsync());
+
+        Database.Execute("UPDATE iridium_inbox SET reason = NULL");
+        Assert.Equal(["it is behind an earlier event of its instance", "it is being delivered"], await QueuedAsync());
+
+        await SetStateAsync(DeploymentState.Paused);
+        Assert.Equal(2, (await QueuedAsync()).Count(reason => reason.Contains("'app' is paused")));
+
+        await Host.Tenants.SuspendAsync(Client.Tenant);
+        Assert.Equal(Enumerable.Repeat("its tenant is suspended", 2), await QueuedAsync());
+    }
+
+    private Task LimitAsync(long? bytes) =>
+        Tenant.SetLimitsAsync(new TenantLimits { MaxStoredBytes = bytes, MaxHistoryBytes = 1 << 30 });
+
+    private async Task<long> StoredAsync() => (await Tenant.DescribeAsync()).Usage.StoredBytes;
+
+    private Task SetStateAsync(DeploymentState state) => Client.GetDeploymentHandle("app").SetStateAsync(state);
+
+    private async Task<string[]> QueuedAsync() =>
+        await Client.ListRunsAsync(new() { Status = RunStatus.Queued }).Select(run => run.Reason ?? "").ToArrayAsync();
+}
