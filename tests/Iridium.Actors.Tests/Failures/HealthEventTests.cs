@@ -119,7 +119,6 @@ public sealed class HealthEventTests : EventTest
     {
         FakeTimeProvider time = await RestartWithClockAsync();
         await DeployAsync("pager", Watcher);
-        // The handler runs in the tenant's reserve, which is a share of its limit.
         await DeployAsync("large", $"TEXT = '{Random.Shared.GetHexString(200_000)}'");
         long stored = (await Store.Database.Storage[Client.Tenant].CountAsync()).Stored;
         await Host.Tenants.SetLimitsAsync(Client.Tenant, new() { MaxStoredBytes = stored * 4 / 3 });

@@ -168,11 +168,15 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
         }
     }
 
-    /// <remarks>A redelivery counts as started, because a failed run keeps its bytes until its repair.</remarks>
+    /// <remarks>
+    /// A redelivery counts as started, because a failed run keeps its bytes until its repair. A health event passes
+    /// too, or a full tenant's script could not report that it is full.
+    /// </remarks>
     private async ValueTask<bool> IsOverQuotaAsync(ProgramStore store, InboxRow row)
     {
         Tenant tenant = await _parts.Tenants.GetAsync(row.Target.Tenant).ConfigureAwait(false);
         return await tenant.IsFullAsync(StorageNeed.Start).ConfigureAwait(false)
+            && !EventNames.HealthTypes.Contains(StoredEvent.Parser.ParseFrom(row.Payload).Type)
             && !await store.Runs.HasRetriedAsync(row.Target, row.Event).ConfigureAwait(false);
     }
 
