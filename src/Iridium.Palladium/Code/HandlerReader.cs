@@ -144,9 +144,16 @@ internal sealed class HandlerReader(SourceModule module, ImmutableArray<Setting>
                 handlers.Add((handler, call.Span));
         }
         HashSet<string> names = [.. handlers.Select(one => one.Handler.Function)];
-        foreach (Statement.Function function in functions)
+        foreach (Statement.Function function in functions.Where(one => names.Contains(one.Name)))
         {
-            if (names.Contains(function.Name) && !MayTakeEvent(function))
+            if (module.Names[function].IsGenerator)
+                module.Errors.Add(
+                    SourceErrorKind.TypeError,
+                    function.Header,
+                    "a handler cannot contain `yield`, because nothing reads what it yields",
+                    "use `return` to end it, or `await` to wait"
+                );
+            if (!MayTakeEvent(function))
                 module.Errors.Add(
                     SourceErrorKind.TypeError,
                     function.Header,
