@@ -17,6 +17,9 @@ public sealed class HostException(string message, Exception? cause = null) : Exc
     /// <summary>The function's policy, if it retries this failure.</summary>
     internal RetryPolicy? Retry { get; init; }
 
+    /// <inheritdoc cref="Exchange.HostResultData.WasRefused"/>
+    internal bool WasRefused { get; init; }
+
     /// <summary>Returns an exception that the program sees as a <c>PermissionError</c>.</summary>
     internal static HostException Denied(string message) => As("PermissionError", message);
 

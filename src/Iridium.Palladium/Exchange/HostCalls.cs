@@ -117,7 +117,8 @@ internal sealed class HostCalls(PythonMachine machine, HostFunctions? functions,
         HostResultData converted = context.Charge(() => DataOf(call, functions, heapBytes));
         if (call is { IsCompletedSuccessfully: true, Result: IRetriedResult result })
             return converted with { Retry = result.Retry };
-        return converted with { Retry = (call.Exception?.InnerException as HostException)?.Retry };
+        var failure = call.Exception?.InnerException as HostException;
+        return converted with { Retry = failure?.Retry, WasRefused = failure is { WasRefused: true } };
     }
 
     /// <summary>Converts the result of a callback as if the function had returned it.</summary>

@@ -30,7 +30,7 @@ internal sealed record HostResultData(byte[]? Value, string Type, string Message
     /// <summary>Whether a function that runs at most once has failed after it had started.</summary>
     public bool IsUnrepeatable { get; init; }
 
-    /// <summary>Whether a call to another program has failed without being accepted.</summary>
+    /// <summary>Whether it has failed before it left the node, or before another program accepted it.</summary>
     public bool WasRefused { get; init; }
 
     /// <summary>The cause of the request that has failed, which its exception records; otherwise empty.</summary>

@@ -130,7 +130,7 @@ internal sealed class RecordedStep(OutsideRequest request, string text)
 
     /// <summary>
     /// Whether it only reads, or failed before it could have an effect: its arguments did not fit, its approval was
-    /// refused, its recipient lacked the function, or it was cancelled before it left.
+    /// refused, its recipient lacked the function, or it was refused or cancelled before it left.
     /// </summary>
     public bool HadNoEffect =>
         IsRead
@@ -138,6 +138,7 @@ internal sealed class RecordedStep(OutsideRequest request, string text)
         || Result switch
         {
             { Origin.Length: > 0 } => false,
+            { WasRefused: true } => Request.Message == 0,
             { Type: "AttributeError" } => Request.Message != 0,
             { Type: "HostRejected" } or { IsCancelled: true, Message: HostCallBroker.Unsent } => true,
             { Type: "TypeError" } failure => failure.Message.StartsWith(

@@ -212,8 +212,10 @@ internal sealed class RetryReplay(
         foreach (RecordedItem.Requested made in attempt.Items.OfType<RecordedItem.Requested>())
         {
             RecordedStep step = made.Step;
-            // A failed or stale step that had no effect can be requested anew, with any arguments.
-            if ((step.HadNoEffect && (IsFailed(step) || Stale.Contains(step))) || attempt.IsCancellation(made))
+            // A failed or stale step that had no effect can be requested anew, with any arguments. A refused one keeps
+            // its key if they are the same: it may have been sent before a crash, and have lost its grant since.
+            bool isVoid = step is { HadNoEffect: true, Result: not { WasRefused: true } };
+            if ((isVoid && (IsFailed(step) || Stale.Contains(step))) || attempt.IsCancellation(made))
                 continue;
             object content = Renamed(step.Request).Content;
             _candidates.TryAdd(content, []);

@@ -294,6 +294,39 @@ public sealed class HttpDurabilityTests : IAsyncLifetime
         }
     }
 
+    [Theory]
+    [InlineData("my.example/hook", true)]
+    [InlineData("http://169.254.169.254/hook", true)]
+    [InlineData("http://unknown.test/hook", true)]
+    [InlineData("FLAKY", false)]
+    public async Task A_retry_may_change_a_request_only_if_the_node_has_refused_to_send_it(string url, bool isRefused)
+    {
+        const string Posting = "from iridium import http\ndef post(): http.post('URL').raise_for_status()";
+        await using TestNode node = await StartAsync(
+            WebServer.PublicNetwork with
+            {
+                Resolve = host =>
+                    host == "unknown.test" ? []
+                    : IPAddress.TryParse(host, out IPAddress? given) ? [given]
+                    : [IPAddress.Loopback],
+            }
+        );
+        Expect(503);
+        ProgramHandle app = await node.DeployAsync("app", Posting.Replace("URL", url.Replace("FLAKY", Flaky)));
+        CallId call = await app.SendAsync("post", []);
+        await TestNode.Until(app, program => program.OpenFailures == 1);
+        _server.Statuses.Clear();
+        Expect(200);
+        await node.DeployAsync("app", Posting.Replace("URL", $"{Flaky}&fixed"));
+
+        Exception? rejected = await Record.ExceptionAsync(() => app.RetryAsync());
+
+        Assert.Equal(isRefused ? null : RetryRejection.ArgumentsChanged, (rejected as RetryRejectedException)?.Reason);
+        if (isRefused)
+            await node.Client.GetResultAsync<object?>(call);
+        Assert.Equal(isRefused ? 1 : 0, _server.Keys.Count);
+    }
+
     private void Expect(params int[] statuses)
     {
         _server.Keys.Clear();

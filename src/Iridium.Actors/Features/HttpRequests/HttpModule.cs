@@ -36,23 +36,23 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
         CancellationToken cancellationToken
     )
     {
-        if (body.Length > options.MaxBytes)
-            throw new HostException(
-                $"the request body exceeds {options.MaxBytes} bytes (iridium.modules.http.max-bytes)"
-            );
-        var request = OutgoingRequest.Parse(method, url, headers, body);
-        // A durable program repeats the request after a node failure. Servers that support this header deduplicate it.
-        if (request.Method != HttpMethod.Get && request.Method != HttpMethod.Head)
-            request = request.WithDefault("Idempotency-Key", $"{context.IdempotencyKey}");
         NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
         TimeSpan longest = node.Options.Limits.LongestHttpTimeout;
         double seconds = Math.Min(timeout > 0 ? timeout.Value : options.Timeout.TotalSeconds, longest.TotalSeconds);
         double? connectSeconds = connectTimeout > 0 ? Math.Min(connectTimeout.Value, longest.TotalSeconds) : null;
         using var deadline = new HttpDeadline(seconds, connectSeconds, longest, cancellationToken);
+        var exchange = new Exchange(_transport, _tokens, node, context, deadline, deadline.Token);
         try
         {
+            if (body.Length > options.MaxBytes)
+                throw new HostException(
+                    $"the request body exceeds {options.MaxBytes} bytes (iridium.modules.http.max-bytes)"
+                );
+            var request = OutgoingRequest.Parse(method, url, headers, body);
+            // A durable program repeats the request after a node failure. Servers that know this header deduplicate it.
+            if (request.Method != HttpMethod.Get && request.Method != HttpMethod.Head)
+                request = request.WithDefault("Idempotency-Key", $"{context.IdempotencyKey}");
             long began = network.Time.GetTimestamp();
-            var exchange = new Exchange(_transport, _tokens, node, context, deadline, deadline.Token);
             HttpReply response = await exchange
                 .RunAsync(request, secrets)
                 .WaitAsync(deadline.Token)
@@ -67,15 +67,20 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw WithRetry(deadline.ToFailure(request.Url.Host));
+            throw WithRetry(deadline.ToFailure(new Uri(url).Host), wasRefused: false);
         }
-        catch (HostException failure) when (retries is not null)
+        catch (HostException failure)
         {
-            throw WithRetry(failure);
+            throw WithRetry(failure, wasRefused: !exchange.HasPassedChecks);
         }
 
-        HostException WithRetry(HostException failure) =>
-            new(failure.Message) { Class = failure.Class, Retry = retries?.After(failure) };
+        HostException WithRetry(HostException failure, bool wasRefused) =>
+            new(failure.Message)
+            {
+                Class = failure.Class,
+                Retry = retries?.After(failure),
+                WasRefused = wasRefused,
+            };
     }
 
     /// <summary>One call of a program: its request, and the requests for an access token.</summary>
@@ -91,6 +96,9 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
         private readonly GrantCheck _grants = (GrantCheck)context.Caller!;
         private readonly CallPermits _permits = (CallPermits)context.Permit!;
         private readonly SecretSource _secrets = new(node, context, cancellationToken);
+
+        /// <summary>Whether the program's request has been handed to the transport, and so may have arrived.</summary>
+        public bool HasPassedChecks { get; private set; }
 
         public async Task<HttpReply> RunAsync(OutgoingRequest request, string[] names)
         {
@@ -157,6 +165,7 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
                     )),
                 ];
                 var complete = CheckedRequest.Create(request, host, credentials, hostHasSecrets: known.Length > 0);
+                HasPassedChecks = true;
                 deadline.BeginConnecting();
                 return SendAndSearchAsync(complete, known, deadline.BeginSending);
             }

@@ -67,9 +67,8 @@ internal sealed class HostCallRunner(
         Hold(_callBytes[call.Number]);
         if (activation.Grants.Deny(call.Request, Id.Name) is { } denial)
         {
-            actor.Tell(
-                new StepInput.HostCallCompleted(call.Number, HostResultData.Error(GrantCheck.ErrorType, denial))
-            );
+            HostResultData refusal = HostResultData.Error(GrantCheck.ErrorType, denial) with { WasRefused = true };
+            actor.Tell(new StepInput.HostCallCompleted(call.Number, refusal));
             return;
         }
         Task<HostResultData> outcome = call.Request is HostCallRequest.HostFunction function
