@@ -5,7 +5,7 @@ using Iridium.Runtime.Runs;
 
 namespace Iridium.Actors.Features.Archives;
 
-/// <summary>Converts between the run of an event and its record.</summary>
+/// <summary>Converts between a run and its record.</summary>
 internal sealed partial class ArchivedRun
 {
     /// <summary>Runs are listed by the page, so an untrusted archive must not make them large.</summary>
@@ -20,7 +20,7 @@ internal sealed partial class ArchivedRun
             SourceHash = portable.Event.SourceHash,
             ContentHash = portable.Event.ContentHash,
             Program = portable.Program.Name,
-            Handler = portable.Handler,
+            Handler = portable.Handler ?? "",
             Retry = portable.Retry,
             HasInstance = portable.HasInstance,
             Key = run.Key,
@@ -35,6 +35,8 @@ internal sealed partial class ArchivedRun
         };
         if (run.EndedAt is { } endedAt)
             record.EndedAt = ArchiveFormat.TimeOf(endedAt);
+        if (portable.ExpiresAt is { } expiresAt)
+            record.ExpiresAt = ArchiveFormat.TimeOf(expiresAt);
         if (run.OutputEnd is { } outputEnd)
             record.OutputEnd = outputEnd;
         return record;
@@ -50,16 +52,23 @@ internal sealed partial class ArchivedRun
             Retry is >= 0 and < int.MaxValue && OutputStart >= 0 && OutputEnd >= 0,
             "a run has a count out of range"
         );
-        bool mayBePacked = Status == nameof(RunStatus.Succeeded) && HasEndedAt && EventNames.IsOwnName(Program);
+        bool mayBePacked =
+            Status == nameof(RunStatus.Succeeded)
+            && HasEndedAt
+            && Handler is not ""
+            && IdHash != 0
+            && EventNames.IsOwnName(Program);
         ArchiveRules.Require(
             PackedInstance.Length <= (mayBePacked ? Events.PackedInstance.MaxBytes : 0),
             "a run has an invalid instance"
         );
+        ArchiveRules.RequireTime(ExpiresAt);
         ArchiveRules.RequireTime(StartedAt);
         ArchiveRules.RequireTime(EndedAt);
         ArchiveRules.RequireName("a run", () =>
         {
-            Names.ValidateNonEmpty(Handler, "", "function's name");
+            if (Handler is not "")
+                Names.ValidateNonEmpty(Handler, "", "function's name");
             ToRun(ProgramId.DefaultTenant);
         });
     }
@@ -68,7 +77,7 @@ internal sealed partial class ArchivedRun
         new(
             new EventIdentity(IdHash, SourceHash, ContentHash),
             ProgramId.Parse(tenant, Program),
-            Handler,
+            Handler is "" ? null : Handler,
             Retry,
             HasInstance,
             new ProgramRun(Key, RunCause.Parser.ParseFrom(Cause), ArchiveFormat.ToTime(StartedAt), OutputStart)
@@ -83,5 +92,6 @@ internal sealed partial class ArchivedRun
         {
             Packed = PackedInstance.IsEmpty ? null : Events.PackedInstance.Parser.ParseFrom(PackedInstance),
             PackedVersion = PackedInstance.IsEmpty ? null : PackedVersion,
+            ExpiresAt = HasExpiresAt && IdHash == 0 ? ArchiveFormat.ToTime(ExpiresAt) : null,
         };
 }

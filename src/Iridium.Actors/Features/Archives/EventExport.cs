@@ -17,12 +17,12 @@ internal sealed record ExportedEvent(
     byte[]? Data
 );
 
-/// <summary>The run of an event, without the numbers that tie it to a store.</summary>
+/// <summary>A run, without the numbers that tie it to a store.</summary>
 /// <param name="HasInstance">Whether the end or the deletion of its program can still change it.</param>
 internal sealed record PortableRun(
     EventIdentity Event,
     ProgramId Program,
-    string Handler,
+    string? Handler,
     long Retry,
     bool HasInstance,
     ProgramRun Run
@@ -31,6 +31,10 @@ internal sealed record PortableRun(
     public PackedInstance? Packed { get; init; }
 
     public long? PackedVersion { get; init; }
+
+    public DateTimeOffset? ExpiresAt { get; init; }
+
+    public bool HasEvent => Event != new EventIdentity(0, 0, 0);
 }
 
 internal sealed record ExportedRun(long Number, PortableRun Run);
@@ -43,6 +47,8 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? p
     public const int Page = 200;
 
     private SqlText Owner => TenantTable.IdOf(tenant);
+
+    private SqlText IsOlder => SqlText.If(Began is not null, $"AND r.started_at <= {Began}");
 
     public Task<IReadOnlyList<ExportedEvent>> ListEventsAsync(ExportedEvent? after) =>
         database.QueryAsync(
@@ -66,13 +72,20 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? p
     public Task<byte[]?> FindDataAsync(long number) =>
         database.FindAsync<byte[]>($"SELECT data FROM iridium_event WHERE tenant = {Owner} AND number = {number}");
 
-    /// <summary>Reads the runs of events, except the queued ones, for which the rows of the inbox stand.</summary>
+    /// <summary>When the export began, unless it is a move. No copy would end a call that begins later.</summary>
+    public DateTimeOffset? Began { get; init; }
+
+    /// <summary>Reads the runs of events, and other open ones. Rows of the inbox stand for queued runs.</summary>
     public Task<IReadOnlyList<ExportedRun>> ListRunsAsync(ExportedRun? after) =>
         database.QueryAsync(
             $"""
-            SELECT r.*, e.id_hash, e.source_hash, e.content_hash FROM iridium_run r CROSS JOIN iridium_event e
+            SELECT r.*, COALESCE(e.id_hash, 0) AS id_hash, COALESCE(e.source_hash, 0) AS source_hash,
+                COALESCE(e.content_hash, 0) AS content_hash
+            FROM iridium_run r LEFT JOIN iridium_event e ON e.tenant = r.tenant AND e.number = r.event
             WHERE r.tenant = {Owner} AND r.number > {after?.Number ?? 0} AND r.status <> 'queued'
-                AND e.tenant = r.tenant AND e.number = r.event
+                AND (e.number IS NOT NULL OR (r.event IS NULL
+                    AND (r.status = 'failed' OR (r.ended_at IS NULL {IsOlder}))
+                    AND (SELECT {CatalogTable.IsVisible} FROM iridium_program p WHERE p.instance = r.instance)))
                 {SqlText.If(program is not null, $"AND r.program = {program}")}
             ORDER BY r.number LIMIT {Page}
             """,
@@ -81,7 +94,7 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? p
                 new PortableRun(
                     row.As<EventIdentity>(),
                     new ProgramId(tenant, row.Text("program")),
-                    row.Text("handler"),
+                    row.TextOrNull("handler"),
                     row.Long("retry"),
                     row.LongOrNull("instance") is not null,
                     RunTable.Read(row)
@@ -89,6 +102,7 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? p
                 {
                     Packed = PackedInstance.FromStored(row.BytesOrNull("packed_instance")),
                     PackedVersion = row.LongOrNull("packed_version"),
+                    ExpiresAt = row.TimeOrNull("expires_at"),
                 }
             )
         );

@@ -32,10 +32,10 @@ internal sealed class EventImport(SqlDatabase database, long tenant)
         EventRouter.Add(transaction, routed, route, routing);
     }
 
-    /// <summary>Adds a run after its event and its program, unless it is queued or the log lacks its event.</summary>
+    /// <summary>Adds a run after its event and its program, unless it is queued or lacks what it belongs to.</summary>
     public void AddRun(SqlTransaction transaction, PortableRun portable)
     {
-        (EventIdentity identity, ProgramId program, string handler, long retry, bool hasInstance, ProgramRun run) =
+        (EventIdentity identity, ProgramId program, string? handler, long retry, bool hasInstance, ProgramRun run) =
             portable;
         SqlText ofProgram = $"FROM iridium_program p WHERE p.tenant = {tenant} AND p.name = {program.Name}";
         SqlText hasProgram = $"EXISTS (SELECT 1 {ofProgram})";
@@ -44,16 +44,23 @@ internal sealed class EventImport(SqlDatabase database, long tenant)
         // Caches know a history by its instance, so an archive must not choose that of another program.
         portable.Packed?.Instance = database.Environment.NewAscendingId();
         SqlText instance = $"(SELECT p.instance {ofProgram} AND {hasInstance})";
+        SqlText owner = SqlText.If(
+            portable.HasEvent,
+            $"iridium_event WHERE {Is(identity)} AND content_hash = {identity.ContentHash} AND data IS NOT NULL",
+            $"(SELECT p.tenant, CAST(NULL AS BIGINT) AS number {ofProgram}) o WHERE {hasInstance}"
+        );
         transaction.Add(
             $"""
             INSERT INTO iridium_run (tenant, deployment, program, key, retry, status, instance, event, handler,
-                started_at, ended_at, output_start, output_end, cause, outcome, traceback,
+                expires_at, started_at, ended_at, output_start, output_end, cause, outcome, traceback,
                 packed_version, packed_instance)
             SELECT tenant, {program.Deployment}, {program.Name}, {run.Key}, {retry}, {run.Status}, {instance}, number,
-                {handler}, {run.StartedAt}, {run.EndedAt}, {run.OutputStart}, {run.OutputEnd},
+                {(
+                portable.HasEvent ? handler : null
+            )}, {portable.ExpiresAt}, {run.StartedAt}, {run.EndedAt}, {run.OutputStart}, {run.OutputEnd},
                 {run.Cause.ToByteArray()}, {run.Outcome:encoded}, {run.Traceback:encoded},
                 {portable.PackedVersion}, CASE WHEN NOT {hasProgram} THEN {portable.Packed?.ToStored()} END
-            FROM iridium_event WHERE {Is(identity)} AND content_hash = {identity.ContentHash} AND data IS NOT NULL
+            FROM {owner}
             ON CONFLICT DO NOTHING
             """
         );

@@ -137,7 +137,7 @@ internal sealed class Exporter(
     /// </remarks>
     private async Task WriteTenantAsync(DateTimeOffset now, long total)
     {
-        var events = new EventExport(store.Database, tenant, program: null);
+        var events = new EventExport(store.Database, tenant, program: null) { Began = options.Move ? null : now };
         var log = new LogRecords(events, cancellationToken);
         await WriteDeploymentsAsync().ConfigureAwait(false);
         await WriteLogAsync(log.ReadEventsAsync()).ConfigureAwait(false);
