@@ -108,9 +108,9 @@ public partial interface IProgramAdmin : IProgramHandle
     /// the next deploy.
     /// </summary>
     /// <remarks>
-    /// Pending calls fail. Delivered results, idempotency keys and output offsets are kept, and later host calls get
-    /// new keys. What the program did to others after that point is not undone. The restore is itself journaled, so it
-    /// can be undone by another.
+    /// Runs that waited at that point, and still do, continue from there. Other unfinished runs are cancelled, and the
+    /// tasks and timers of runs that have ended are dropped. Delivered results, idempotency keys and output offsets are
+    /// kept, and later host calls get new keys. What the program did to others after that point is not undone.
     /// </remarks>
     /// <param name="point">The point.</param>
     /// <param name="cancellationToken">Cancels the operation until the program has been stopped.</param>

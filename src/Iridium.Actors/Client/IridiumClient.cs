@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Google.Protobuf;
 using Iridium.Actors.Engine.Activations;
+using Iridium.Actors.Engine.Diagnostics;
 using Iridium.Actors.Engine.Membership;
 using Iridium.Actors.Engine.Node;
 using Iridium.Actors.Engine.Protocol;
@@ -490,7 +491,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
             .Audit.RecordAsync(
                 tenant,
                 $"cancel the call {id}",
-                RequestResultAsync(id, key => new CancelCall(key), cancellationToken),
+                RequestResultAsync(id, key => new CancelCall(key, AuditScope.Current.Caller), cancellationToken),
                 hasEffect: response => response is not (Returned or Failed { Kind: FailureKind.CallNotFound })
             )
             .ConfigureAwait(false) switch

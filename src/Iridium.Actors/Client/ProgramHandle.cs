@@ -320,7 +320,8 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     {
         if (id.Node is null && await TerminateInCatalogAsync(cancellationToken).ConfigureAwait(false))
             return;
-        await context.RequestAsync<IResponse>(id, new Terminate(), cancellationToken).ConfigureAwait(false);
+        var terminate = new Terminate { By = AuditScope.Current.Caller };
+        await context.RequestAsync<IResponse>(id, terminate, cancellationToken).ConfigureAwait(false);
     }
 
     public async Task<bool> DeleteAsync(CancellationToken cancellationToken = default)

@@ -107,7 +107,10 @@ internal static class ProgramRoutes
                 .Accepts<RetryRequest>()
                 .Returns(RetryAsync),
             Post("restoreProgram", $"{Program}/-/restore", IridiumRoles.Admin)
-                .WithSummary("Returns a durable program's code and state to a point in its history.")
+                .WithSummary(
+                    "Returns a durable program's code and state to a point in its history. Unfinished runs that began "
+                        + "later are cancelled, and the tasks and timers of runs that have ended are dropped."
+                )
                 .AsCostly()
                 .Returns<RestoreRequest, ProgramDescription>(RestoreAsync),
             Post("terminateProgram", $"{Program}/-/terminate", IridiumRoles.Admin)

@@ -217,7 +217,8 @@ internal static class ProgramActions
             return None;
         string question =
             $"Return {program.Id.Name} to that point, code and state? "
-            + "Pending calls fail, and what it has done outside is not undone.";
+            + "Unfinished runs that began later are cancelled, and the tasks and timers of runs that have ended are "
+            + "dropped. What it has done outside is not undone.";
         Html field = $"""
             <label class="grow">To the state after <select name="to" required>
             <option value="">Choose from the timeline</option>{points}</select></label>

@@ -10,6 +10,9 @@ internal readonly record struct LoopInputs(long Now)
     /// <summary>The number of an async call that is to be cancelled; 0 for none.</summary>
     public long CancelledCall { get; init; }
 
+    /// <summary>The number of an async call whose tasks must not run again; 0 for none.</summary>
+    public long DroppedCall { get; init; }
+
     /// <summary>Whether the program is ending, and all its tasks are to be cancelled.</summary>
     public bool CancelsAll { get; init; }
 
@@ -165,6 +168,8 @@ internal sealed class LoopDriver<TFailure>(ILoopHost<TFailure> host)
 
     private (LoopStep Step, long Argument) Choose(ProgramLoop loop, in LoopInputs inputs)
     {
+        if (inputs.DroppedCall != 0)
+            return (LoopStep.Drop, inputs.DroppedCall);
         if (loop.NeedsCheck)
             return (LoopStep.Check, 0);
         if (loop.HasReady && Streak < MaxStreak)

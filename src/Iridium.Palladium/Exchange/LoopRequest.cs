@@ -70,7 +70,7 @@ internal abstract record LoopRequest : HostCallRequest
 
     /// <summary>An async call, or a background task that nothing awaits, has raised an exception.</summary>
     /// <param name="CallNumber">0 for a background task.</param>
-    /// <param name="Function">The name of a background task's coroutine.</param>
+    /// <param name="Function">The name of a background task's coroutine, or of what has cancelled a call.</param>
     /// <param name="HasAbsorbed">As in <see cref="Returned"/>.</param>
     public sealed record Failed(
         long CallNumber,

@@ -43,6 +43,9 @@ internal enum LoopStep
 
     /// <summary>Cancels all tasks, because the program ends.</summary>
     CancelAll = 9,
+
+    /// <summary>Closes the tasks of an async call that has a result already. The argument is its number.</summary>
+    Drop = 10,
 }
 
 /// <summary>
@@ -245,6 +248,9 @@ internal sealed class ProgramLoop
                 break;
             case LoopStep.Cancel:
                 Call("cancel", argument);
+                break;
+            case LoopStep.Drop:
+                Call("drop", argument);
                 break;
             case LoopStep.Check or LoopStep.WakeAll:
                 Call("check", step == LoopStep.WakeAll);

@@ -61,8 +61,8 @@ internal sealed class BatchRunner(ProgramRuntime runtime)
         if (batch.Operation == BatchOperation.Call)
             return AcceptCall(batch);
         if (batch.Operation == BatchOperation.Cancel)
-            return CancelCalls(now);
-        runtime.Execution.Terminate();
+            return CancelCalls($"job {batch.Job}", now);
+        runtime.Execution.Terminate($"job {batch.Job}");
         return new BatchReceipt(BatchVerdict.Done, "");
     }
 
@@ -78,13 +78,13 @@ internal sealed class BatchRunner(ProgramRuntime runtime)
         };
     }
 
-    private BatchReceipt CancelCalls(DateTimeOffset now)
+    private BatchReceipt CancelCalls(string by, DateTimeOffset now)
     {
         CallKey[] calls = runtime.Inbox.CallsInFlight;
         if (calls.Length == 0)
             return new BatchReceipt(BatchVerdict.NothingToDo, "It had no call in flight.");
         foreach (CallKey call in calls)
-            runtime.Requests.OnCancel(call, stored: null);
+            runtime.Requests.OnCancel(call, by, stored: null);
         runtime.Tick(now);
         return new BatchReceipt(BatchVerdict.Done, calls.Length == 1 ? "1 call" : $"{calls.Length} calls");
     }

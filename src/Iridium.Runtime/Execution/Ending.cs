@@ -8,8 +8,8 @@ namespace Iridium.Runtime.Execution;
 /// program's <c>end()</c> starts with the cancellation.
 /// </summary>
 /// <remarks>
-/// The two phases together take at most <c>call-timeout</c>. Only a live program looks at the deadlines, or decides
-/// that a phase is over, and it writes a record when it does.
+/// The two phases together take at most <c>call-timeout</c>, apart from the time for which they <see cref="Hold"/>.
+/// Only a live program looks at the deadlines, or decides that a phase is over, and it writes a record when it does.
 /// </remarks>
 internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
 {
@@ -21,6 +21,7 @@ internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
 
     private readonly List<ByteString> _causes = [.. snapshot.EndedBy];
     private EndingState? _state = snapshot.Ending;
+    private long? _heldSince;
 
     public bool HasBegun => _state is not null;
 
@@ -41,7 +42,10 @@ internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
     public long Caller => _state?.Caller ?? 0;
 
     /// <summary>When the current phase is cut short, on the monotonic clock.</summary>
-    public long? Deadline => _state?.Deadline;
+    public long? Deadline => _heldSince is null ? _state?.Deadline : null;
+
+    /// <summary>The function or the program that has called <c>end()</c>; empty if none has.</summary>
+    public string By => _state?.By ?? "";
 
     /// <summary>Whether a timer can still fire. Only those do that were due at the call of <c>end(me())</c>.</summary>
     public bool Allows(ScheduledCall timer) =>
@@ -62,7 +66,7 @@ internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
 
     /// <summary>Handles <c>end(me())</c>.</summary>
     /// <param name="publishedAt">The Unix millisecond of the event for which the code runs; 0 if there is none.</param>
-    public void Begin(RuntimeMachine machine, bool freesName, long publishedAt)
+    public void Begin(RuntimeMachine machine, bool freesName, long publishedAt, string by)
     {
         bool isFirst = _state is null;
         _state ??= new EndingState
@@ -73,6 +77,7 @@ internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
             Began = clock.Monotonic,
             HostCall = machine.HostCalls + 1,
             IsUndoable = true,
+            By = by,
         };
         _state.FreesName |= freesName;
         if (isFirst && publishedAt > 0)
@@ -82,13 +87,13 @@ internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
     public void Apply(EndRequest request)
     {
         ProgramStatus status = request.IsCompletion ? ProgramStatus.Completed : ProgramStatus.Terminated;
-        _state ??= new EndingState { Status = (int)status };
+        _state ??= new EndingState { Status = (int)status, By = request.By };
         _state.FreesName |= request.FreesName;
         _state.IsUndoable = false;
         if (_state.Phase == EndingPhase.Draining)
         {
             _state.Phase = EndingPhase.Cancelling;
-            _state.Deadline = request.Deadline;
+            (_state.Deadline, _heldSince) = (request.Deadline, null);
         }
         if (!request.Cause.IsEmpty)
             _causes.Add(request.Cause);
@@ -97,6 +102,13 @@ internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
     }
 
     public void NoteTasksCancelled() => _state!.Phase = EndingPhase.CleaningUp;
+
+    /// <summary>Stops the phase's time while it waits for the host, or lets it run again.</summary>
+    public void Hold(bool isHeld)
+    {
+        _state?.Deadline += clock.Monotonic - (_heldSince ?? clock.Monotonic);
+        _heldSince = isHeld && HasBegun ? clock.Monotonic : null;
+    }
 
     /// <summary>
     /// Gives the phase time after an outage, which would otherwise prevent the <c>finally</c> blocks.

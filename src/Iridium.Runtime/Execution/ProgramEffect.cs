@@ -144,6 +144,9 @@ internal sealed record RuntimeCommit(
     /// <summary>The runs that have started, changed or ended since the previous commit.</summary>
     public IReadOnlyList<ProgramRun> Runs { get; init; } = [];
 
+    /// <summary>Who has ended or restored the program, and so cancels its unfinished runs; otherwise empty.</summary>
+    public string StoppedBy { get; init; } = "";
+
     /// <summary>Whether an event that the program has turned away may be accepted now.</summary>
     public bool WakesEvents { get; init; }
 

@@ -406,12 +406,14 @@ internal sealed class ProgramRuntime
         }
         Journal.Advance(now);
         Inbox.DropResultsBefore((now - Context.Options.ResultRetention).ToUnixTimeMilliseconds());
-        if (Context.IsFailover)
+        // No record says for how long an ending has waited for the host.
+        if (Context.IsFailover || Host.AwaitsHost)
             Host.Ending.Extend(Limits.CallTimeout);
         if (skipsCall)
             Execution.SkipCall();
         Execution.Resume();
         Upgrades.Resume();
+        Host.HoldEnding();
         Deadlocks.AnnounceLateWaits();
     }
 
@@ -490,6 +492,8 @@ internal sealed class ProgramRuntime
                 throw Journal.Diverged("it waits where it had continued");
             fuel -= RecordFuel;
         }
+        if (IsLive)
+            Host.HoldEnding();
         Output.Flush(Journal.IsLive ? now : Journal.Clock.Now);
         Deadlocks.AnnounceLateWaits();
     }
@@ -513,6 +517,8 @@ internal sealed class ProgramRuntime
         else
             isApplied = false;
         Host.EndAttempt(Execution.Current, number, result, isApplied);
+        if (Host.Ending.HasBegun && !Execution.HasEnded)
+            Tick(now);
     }
 
     /// <summary>Records which instance has accepted a <see cref="ProgramEffect.Send"/> without a result yet.</summary>
@@ -603,6 +609,7 @@ internal sealed class ProgramRuntime
             entry = null;
         var commit = new RuntimeCommit(Journal.SequenceNr, entry, snapshot, Inbox.TakeResults(), Output.Take())
         {
+            StoppedBy = Execution.RunExit?.By ?? "",
             WaitingSince = withSnapshot ? WaitingSince : null,
             FailedSince = withSnapshot ? Execution.Service.TakeFailedSince() : null,
         };
@@ -610,11 +617,18 @@ internal sealed class ProgramRuntime
     }
 
     /// <summary>
-    /// Ends a recovered program's present: its pending calls fail, and the commit replaces its state. The runtime must
-    /// then be discarded.
+    /// Ends a recovered program's present: its pending calls fail unless they continue in the past, and the commit
+    /// replaces its state. The runtime must then be discarded.
     /// </summary>
+    /// <param name="kept">The result of <see cref="RestoreMerge.KeepUnfinished"/>.</param>
     /// <param name="started">See <see cref="RestoreMerge.Combine"/>.</param>
-    public RuntimeCommit RestoreTo(ProgramSnapshot past, long[]? started, VersionChange change, DateTimeOffset now)
+    public RuntimeCommit RestoreTo(
+        ProgramSnapshot past,
+        HashSet<long> kept,
+        long[]? started,
+        VersionChange change,
+        DateTimeOffset now
+    )
     {
         foreach (JournalRecord unreached in Journal.Remaining().Records)
         {
@@ -625,7 +639,7 @@ internal sealed class ProgramRuntime
         Journal.Advance(now);
         change.At = now.ToUnixTimeMilliseconds();
         string reason = $"'{Context.Id}' was restored to an earlier point before the call completed.";
-        Execution.Service.FailPendingCalls(CallResult.Failed(FailureKind.Rejected, reason), change.At);
+        Execution.Service.FailPendingCalls(CallResult.Failed(FailureKind.Rejected, reason), change.At, kept);
         Output.SkipStored();
         Journal.Record(new JournalRecord { Restored = change });
         RuntimeCommit commit = TakeCommit(withSnapshot: true);
@@ -833,7 +847,7 @@ internal sealed class ProgramRuntime
                 Host.Operations.Complete(result);
                 break;
             case { HasCancellationRequested: true }:
-                Inbox.RequestCancellation(CallKey.Parse(record.CancellationRequested));
+                Inbox.RequestCancellation(CallKey.Parse(record.CancellationRequested), record.By);
                 break;
             case { HasOccurrenceSkipped: true }:
                 Host.TakeDue(record.OccurrenceSkipped);

@@ -169,7 +169,11 @@ internal sealed class RuntimeExecutor
     private bool HasWork =>
         Current!.IsRunning || _inbox.Count > 0 || HasFailedToInitialize || _newLimits is not null || LoopHasWork;
 
-    private bool LoopHasWork => Loop is { } loop && (Service.CanStep(loop) || Service.HasFinishedPhase(loop));
+    private bool LoopHasWork =>
+        Loop is { } loop && (Service.CanStep(loop) || Service.HasFinishedPhase(loop) || UndecidedAtEnd is not null);
+
+    private Operation? UndecidedAtEnd =>
+        _host.Ending.Phase == EndingPhase.CleaningUp ? _host.Operations.NextUndecided : null;
 
     /// <summary>
     /// When the event loop's next timer lets the program run, on the monotonic clock; null if it can run already, or is
@@ -318,26 +322,33 @@ internal sealed class RuntimeExecutor
     public RandomSequence CopyRandomSequence() => new(_identity.Secret.Memory, _random.Position);
 
     /// <returns>False if the program had already ended.</returns>
-    public bool Terminate()
+    public bool Terminate(string by)
     {
         if (HasEnded)
             return false;
         _isClosed = true;
         Service.RequireSnapshot();
         _output.SkipStored();
-        return TryExit(ProgramStatus.Terminated, 0);
+        return TryExit(ProgramStatus.Terminated, 0, by: by);
     }
 
     /// <summary>Handles another program's <c>end()</c> of a service.</summary>
-    public IResponse End(GracefulEnd request)
+    public IResponse End(GracefulEnd request, string by)
     {
         if (!_host.Ending.WasRequestedBy(request.Cause))
         {
             if (HasEnded && !request.FreesName)
                 return EndedResponse!;
-            BeginCancelling(new EndRequest { FreesName = request.FreesName, Cause = Causation.ToBytes(request.Cause) });
+            BeginCancelling(
+                new EndRequest
+                {
+                    FreesName = request.FreesName,
+                    Cause = Causation.ToBytes(request.Cause),
+                    By = by,
+                }
+            );
             if (IsInRun && Current is { IsRunning: true, Function: null })
-                Terminate();
+                Terminate(by);
             else if (IsInRun && !Current!.IsRunning && Service.HasFinishedPhase(Loop!))
                 TryExit(_host.Ending.Status, 0);
         }
@@ -355,6 +366,7 @@ internal sealed class RuntimeExecutor
     /// <summary>Cuts the current phase of a graceful end short, if its time is up.</summary>
     public void EnforceEndingDeadline()
     {
+        _host.HoldEnding();
         if (!(EndingDeadline <= _log.Clock.Monotonic))
             return;
         if (!_host.Ending.IsCancelling)
@@ -502,6 +514,11 @@ internal sealed class RuntimeExecutor
     {
         if (HasFailedToInitialize)
             return TryExit(ProgramStatus.Failed, 1);
+        if (UndecidedAtEnd is { } undecided)
+        {
+            _host.CancelUndecided(undecided);
+            return true;
+        }
         if (Service.HasFinishedPhase(current.Loop))
         {
             if (_host.Ending.IsCancelling)
@@ -524,6 +541,7 @@ internal sealed class RuntimeExecutor
         request.Deadline = _log.Clock.After(Ending.CleanupTime(Limits.CallTimeout));
         _log.Record(new JournalRecord { EndRequested = request });
         _host.Ending.Apply(request);
+        _host.HoldEnding();
     }
 
     /// <remarks>
@@ -614,7 +632,7 @@ internal sealed class RuntimeExecutor
         return true;
     }
 
-    private bool TryExit(ProgramStatus status, int code, bool isForced = false)
+    private bool TryExit(ProgramStatus status, int code, bool isForced = false, string? by = null)
     {
         if (!_log.IsLive)
             return false;
@@ -624,6 +642,7 @@ internal sealed class RuntimeExecutor
             Status = (int)status,
             Code = code,
             IsForced = isForced,
+            By = by ?? _host.Ending.By,
         };
         var policy = (RestartPolicy)_context.Template.Restart;
         if (status != ProgramStatus.Terminated)

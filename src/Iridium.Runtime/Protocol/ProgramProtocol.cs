@@ -327,7 +327,8 @@ internal sealed record GetResult(string Key, bool Waits) : IRequest;
 /// The reply is <see cref="Accepted"/> if the call was pending, its result if it had one, or a <see cref="Failed"/>.
 /// </summary>
 /// <param name="Key">A <see cref="CallId.Key"/>.</param>
-internal sealed record CancelCall(string Key) : IRequest;
+/// <param name="By">Who asks, as the reason of the call's run names them.</param>
+internal sealed record CancelCall(string Key, string By = "its caller") : IRequest;
 
 /// <summary>
 /// Evaluates a Python expression on a copy of the program. The reply is <see cref="Returned"/> or <see cref="Failed"/>.
@@ -348,6 +349,9 @@ internal sealed record Terminate : IRequest
 {
     /// <summary>Null unless another program has called <c>end()</c>, which lets a service run its cleanup.</summary>
     public GracefulEnd? Graceful { get; init; }
+
+    /// <inheritdoc cref="CancelCall.By"/>
+    public string By { get; init; } = "";
 }
 
 /// <param name="Cause">Identifies the request, so that a repetition does not end the program's successor.</param>

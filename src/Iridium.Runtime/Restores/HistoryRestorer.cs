@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Iridium.Runtime.Execution;
+using Iridium.Runtime.Runs;
 using Iridium.Runtime.Workers;
 
 namespace Iridium.Runtime.Restores;
@@ -30,8 +31,14 @@ internal sealed class HistoryRestorer(RecordedHistory history, ImageCache images
         }
         ProgramSnapshot past = ProgramSnapshot.Parser.ParseFrom(request.Snapshot);
         long[]? started = knowsPresent ? request.StartedHostCalls : null;
-        RuntimeCommit commit = present.RestoreTo(past, started, request.Change, request.Now);
-        return new PastRestored(commit, hasLostEntries);
+        HashSet<long> kept = RestoreMerge.KeepUnfinished(past, present, [.. request.EndedRuns], _context);
+        // The store has the run that is blocked in the present as running.
+        ProgramRun[] waiting =
+            present.RunningCall is { } call && kept.Contains(ProgramRun.KeyOf(call))
+                ? [RunLog.Describe(present, call, present.Output.End)]
+                : [];
+        RuntimeCommit commit = present.RestoreTo(past, kept, started, request.Change, request.Now);
+        return new PastRestored(commit with { Runs = waiting }, hasLostEntries, [.. kept]);
     }
 
     public PastFound FindPast(RestorePoint point)
@@ -81,7 +88,8 @@ internal sealed class HistoryRestorer(RecordedHistory history, ImageCache images
         if (copy.Execution.HasEnded)
             throw new RequestRejectedException($"'{_context.Id}' had ended at {point}. Choose an earlier point.");
         ProgramSnapshot past = copy.ForkState();
-        return new PastFound(past.ToByteArray(), isBeforeUpgrade ? number - 1 : number, past.Identity.Template);
+        long[] runs = [.. copy.Inbox.Tasks.Concat(past.Timers.Select(one => one.Call)).Select(ProgramRun.KeyOf)];
+        return new PastFound(past.ToByteArray(), isBeforeUpgrade ? number - 1 : number, past.Identity.Template, runs);
     }
 
     private static bool IsUpgrade(StoredEntry entry) => entry.Parse().Records.Any(one => one.Upgraded is not null);

@@ -1,7 +1,7 @@
 using Google.Protobuf.Collections;
 using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Execution;
-using Iridium.Runtime.Protocol;
+using Iridium.Runtime.Runs;
 
 namespace Iridium.Runtime.Restores;
 
@@ -53,21 +53,62 @@ internal static class RestoreMerge
         loop.Taken.Clear();
     }
 
-    /// <param name="past">It is changed into the result.</param>
+    /// <summary>Drops the tasks and timers of a past state whose runs have ended since.</summary>
+    /// <param name="ended">Ended in the store. A program that was terminated there does not know of them.</param>
+    /// <returns>The keys of the runs that continue.</returns>
+    public static HashSet<long> KeepUnfinished(
+        ProgramSnapshot past,
+        ProgramRuntime present,
+        HashSet<long> ended,
+        ProgramContext context
+    )
+    {
+        Dictionary<long, Call> open = present
+            .Inbox.Tasks.Where(call => call.StoppedBy is "")
+            .ExceptBy(ended, ProgramRun.KeyOf)
+            .ToDictionary(ProgramRun.KeyOf);
+        LoopState loop = past.Loop ?? new LoopState();
+        HashSet<long> dropped =
+        [
+            .. loop.Tasks.Keys.Where(task => !open.ContainsKey(ProgramRun.KeyOf(loop.Tasks[task]))),
+        ];
+        // A task continues within its step, because repeating the step would repeat its effects. A blocking call is
+        // then made again, so it must not be one that had been cancelled.
+        if (past.Machine is { IsRunning: true, Step: (int)LoopStep.Run or (int)LoopStep.Adopt } step)
+        {
+            long task =
+                step.Step == (int)LoopStep.Adopt
+                    ? step.StepArgument
+                    : CopyRunner.Open(context, past).Current.Loop.CurrentCall;
+            if (past.Pending is { IsCancelling: true } && task != 0)
+                dropped.Add(task);
+            if (dropped.Contains(task) || past.Pending is { IsCancelling: true })
+                UndoRunningCall(past);
+        }
+        else
+            UndoRunningCall(past);
+        foreach (long task in loop.Tasks.Keys.ToArray())
+        {
+            if (dropped.Contains(task))
+                loop.Tasks.Remove(task);
+            else
+                loop.Tasks[task] = open[ProgramRun.KeyOf(loop.Tasks[task])];
+        }
+        loop.Dropped.AddRange(dropped.Order());
+        Replace(loop.Operations, loop.Operations.Where(operation => !dropped.Contains(operation.Owner)));
+        KeepTimers(past, present, ended);
+        return [.. loop.Tasks.Values.Concat(past.Timers.Select(timer => timer.Call)).Select(ProgramRun.KeyOf)];
+    }
+
+    /// <param name="past">After <see cref="KeepUnfinished"/>. It is changed into the result.</param>
     /// <param name="present">The present state, after its pending calls have failed.</param>
     /// <param name="started">
     /// The host calls that the store marks as started; null if the journal does not lead to the present.
     /// </param>
     public static void Combine(ProgramSnapshot past, ProgramSnapshot present, long[]? started)
     {
-        // A task continues within its step, because repeating the step would repeat its effects. A blocking call is
-        // then made again, so it must not be one that had been cancelled.
-        bool continuesStep = past is { Machine.Step: (int)LoopStep.Run, Pending: null or { IsCancelling: false } };
-        if (!continuesStep)
-            UndoRunningCall(past);
         MarkStarted(past, present, started);
-        // Clients' delayed calls and lines were pending, and have either run or failed since.
-        Replace(past.Timers, past.Timers.Where(timer => timer.Call.Sender == 0));
+        // Queued calls and lines were pending, and have either run or failed since.
         past.Queue.Clear();
         past.Parked.Clear();
 
@@ -87,9 +128,6 @@ internal static class RestoreMerge
             (past.Pending.Message, past.Pending.Callee) = (++past.Messages, 0);
         if (past.Loop is not { } loop)
             return;
-        // The tasks continue, but their callers have had their results or failures.
-        foreach (long task in loop.Tasks.Keys.ToArray())
-            loop.Tasks[task] = Detach(loop.Tasks[task], key: $"restored-{past.Causation.Salt}-{task}");
         loop.Cancellations.Clear();
         // The other calls are made again, but one that had been cancelled must not run.
         foreach (Operation cancelled in loop.Operations.Where(operation => operation.Cancellation != 0))
@@ -137,22 +175,23 @@ internal static class RestoreMerge
         field.AddRange(kept);
     }
 
-    /// <summary>Returns a call without a caller, for a task that continues.</summary>
-    /// <remarks>
-    /// A handler must still keep its event's own instance, or hold its subject's next event. The inbox tracks that by
-    /// key, and the original key has a result already.
-    /// </remarks>
-    private static Call Detach(Call original, string key)
+    /// <summary>Drops the timers that have fired or been cancelled, and keeps schedules from running again.</summary>
+    private static void KeepTimers(ProgramSnapshot past, ProgramRuntime present, HashSet<long> ended)
     {
-        var call = new Call { Function = original.Function, Mode = (int)CallMode.OneWay };
-        if (original.Event is not { IsSerial: true })
-            return call;
-        call.Event = original.Event;
-        call.Sender = original.Sender;
-        call.At = original.At;
-        call.IdempotencyKey = key;
-        call.IsRetained = true;
-        return call;
+        Dictionary<long, ScheduledCall> pending = present
+            .Host.Schedule.Timers.Where(timer => !ended.Contains(ProgramRun.KeyOf(timer.Call)))
+            .ToDictionary(timer => timer.Number);
+        // Clients' delayed calls fail like their other pending calls.
+        Replace(past.Timers, past.Timers.Where(timer => timer.Call.Sender == 0).Select(Keep).OfType<ScheduledCall>());
+
+        ScheduledCall? Keep(ScheduledCall timer)
+        {
+            if (pending.TryGetValue(timer.Number, out ScheduledCall? same) && same.SetBy == timer.SetBy)
+                return same;
+            // A schedule that has been replaced comes back, and so does one of the restored top-level code.
+            bool returns = timer.Recurrence is { } rule && (same is not null || rule.IsTopLevel);
+            return returns ? new ScheduledCall(timer) { Due = Math.Max(timer.Due, same?.Due ?? 0) } : null;
+        }
     }
 
     /// <summary>A restore neither opens nor closes a failure, so a serial handler's holds events as before.</summary>

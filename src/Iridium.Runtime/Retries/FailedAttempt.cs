@@ -239,18 +239,13 @@ internal sealed class FailedAttempt
 
     private bool IsOwn(RecordedStep step) => step.Owner is { } owner && Failure.Call is { } call && IsSame(owner, call);
 
-    /// <summary>A call also ends as cancelled if someone has cancelled the call that it waited for.</summary>
+    /// <summary>No input shows that another call of the same program has cancelled it.</summary>
     private int FindCancellation()
     {
         int requested = _items.FindIndex(_start, _end - _start, item =>
             item is RecordedItem.Input && IsCancellation(item)
         );
-        int passedOn = _items.FindLastIndex(_end, _end - _start, item =>
-            item is RecordedItem.Answered { Step: { Result.IsCancelled: true } step } && IsOwn(step)
-        );
-        return requested >= 0 ? requested
-            : passedOn >= 0 ? passedOn
-            : _end;
+        return requested >= 0 ? requested : _end;
     }
 
     private HashSet<RecordedStep> FindCancelledSteps() =>
@@ -371,9 +366,9 @@ internal sealed class FailedAttempt
 
     private bool IsCause(RecordedStep step)
     {
-        // A step that the program has given up on has raised nothing.
+        // A step that the program has given up on has raised nothing, unlike one whose callee was cancelled.
         if (step.IsInterrupted)
-            return NamesTimeout;
+            return NamesTimeout || (step.Result is not null && Failure.Result.Type == CallResult.StrayCancellation);
         if (Failure.Result.Parts.All(part => part.Step == Guid.Empty))
             return false;
         // Whether a host function's replaced error was handled is left to the diagnosis, because the bug can be in the

@@ -352,7 +352,10 @@ internal sealed class RetryBuilder(
         RetryMerge.Prepare(past, present, Failure.Call, isAwaited);
         // A replay applies a cancellation as early as it can, which may be before the start of its call.
         if (Failure is { IsCancelled: true, Call: { } cancelled })
+        {
             past.Loop?.Cancellations.Remove(cancelled.Key.ToString());
+            past.Queue[0].StoppedBy = "";
+        }
         ProgramRuntime copy = OpenCopy(context, past);
         copy.Journal.LatestDeletion = request.LatestDeletion;
         RetrySummary summary = Summarize(copy, attempt.Steps.Except(attempt.FailedSteps));

@@ -265,20 +265,24 @@ internal sealed record FindPast(RecordedHistory History, RestorePoint Point) : W
 
 /// <param name="Number">The sequence number of the point.</param>
 /// <param name="Template">The hash of the template that the state belongs to.</param>
-internal sealed record PastFound(byte[] Snapshot, long Number, string Template) : CopyResponse;
+/// <param name="Runs">The keys of the runs of its tasks and timers.</param>
+internal sealed record PastFound(byte[] Snapshot, long Number, string Template, long[] Runs) : CopyResponse;
 
 /// <summary>Replaces a program's present by a past state. The answer is <see cref="PastRestored"/>.</summary>
 /// <param name="StartedHostCalls">The calls in flight that run at most once, and have started.</param>
+/// <param name="EndedRuns">Those of the <see cref="PastFound.Runs"/> that have ended according to the store.</param>
 internal sealed record RestorePast(
     RecordedHistory History,
     byte[] Snapshot,
     long[] StartedHostCalls,
+    long[] EndedRuns,
     VersionChange Change,
     DateTimeOffset Now
 ) : WorkerRequest;
 
 /// <param name="HasLostEntries">Whether the latest entries of the history were damaged.</param>
-internal sealed record PastRestored(RuntimeCommit Commit, bool HasLostEntries) : CopyResponse;
+/// <param name="KeptRuns">The keys of the runs that continue.</param>
+internal sealed record PastRestored(RuntimeCommit Commit, bool HasLostEntries, long[] KeptRuns) : CopyResponse;
 
 /// <summary>Opens a history for the debugger. The answer is <see cref="HistoryMoved"/>.</summary>
 /// <param name="Session">Identifies it in later requests. A worker keeps only the latest few.</param>

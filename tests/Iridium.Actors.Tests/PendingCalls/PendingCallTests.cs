@@ -27,6 +27,7 @@ public sealed class PendingCallTests : IDisposable, IPendingCallSubscriber
         async def noted(style, *arguments):
             await asyncio.sleep(0)
             outcomes.append(blocking(*arguments) if style == "blocking" else await awaited(*arguments))
+            await asyncio.sleep(3600)
         async def hold():
             outcomes.append("held")
             await asyncio.sleep(3600)
@@ -252,13 +253,13 @@ public sealed class PendingCallTests : IDisposable, IPendingCallSubscriber
     public async Task A_function_that_runs_at_most_once_is_not_repeated_by_a_restore(string style, bool hasReturned)
     {
         await DeployAsync();
-        CallId call = await Shop.SendAsync("noted", [style, "mail"]);
+        await Shop.SendAsync("noted", [style, "mail"]);
         await TestNode.Until(() => !_effects.IsEmpty);
         RestorePoint point = LatestEvent();
         if (hasReturned)
         {
             _release.SetResult();
-            await ResultAsync(call);
+            await NotedAsync();
         }
 
         for (int restores = 0; restores < 2; restores++)
@@ -317,8 +318,9 @@ public sealed class PendingCallTests : IDisposable, IPendingCallSubscriber
         await Shop.RestoreAsync(RestorePoint.BeforeUpgrade);
 
         await Assert.ThrowsAsync<PendingCallNotFoundException>(() => Pending.CompleteAsync(after.Id));
-        PendingCall again = Assert.Single(await Pending.WaitAsync("shop").WaitAsync(TestNode.Patience));
-        Assert.Equal(before.Description, again.Description);
+        // The call that was pending at that point has ended since, and does not ask again.
+        await Shop.Call("ping");
+        Assert.Empty((await Shop.DescribeAsync()).Tasks);
         Assert.Equal(["refund 1"], _effects);
     }
 

@@ -44,7 +44,7 @@ internal sealed class FrameTarget : IFuzzTarget
             new WorkerReady("engine", "reason"),
             new RequestFailed(RequestFailure.Rejected, "reason"),
             new Compiled(null, PythonScript.Compile("if").Errors, []),
-            new PastRestored(commit, HasLostEntries: false),
+            new PastRestored(commit, HasLostEntries: false, KeptRuns: [-1]),
             tools.Handle(new Examine(image), default),
             tools.Handle(new ReadInterface(image), default),
             tools.Handle(new ReadSource(image), default),

@@ -1,3 +1,4 @@
+using Iridium.Actors.Engine.Diagnostics;
 using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Batches;
 using Iridium.Actors.Features.Deployments;
@@ -195,6 +196,7 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
                     PreviousFuel = record.State.Fuel,
                     State = next.State,
                     Results = results,
+                    StoppedBy = AuditScope.Current.Caller,
                     WakesEvents = next.State.Status.IsFinal || record.State.Status == ProgramStatus.Faulted,
                     Failures = NewFailures(record, next),
                 }

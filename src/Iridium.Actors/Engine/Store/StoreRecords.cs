@@ -292,6 +292,12 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
     /// <summary>Whether all of the program's rows in that table are deleted, because its state is replaced.</summary>
     public bool DeletesPendingCalls { get; init; }
 
+    /// <inheritdoc cref="PastRestored.KeptRuns"/>
+    public long[] KeptRuns { get; init; } = [];
+
+    /// <inheritdoc cref="RuntimeCommit.StoppedBy"/>
+    public string StoppedBy { get; init; } = "";
+
     /// <summary>Null unless the commit changes the labels. It needs no <see cref="State"/> for that.</summary>
     public LabelChange? Labels { get; init; }
 

@@ -1,5 +1,6 @@
 using Iridium.Actors.Client;
 using Iridium.Actors.Engine.Activations;
+using Iridium.Actors.Engine.Diagnostics;
 using Iridium.Actors.Engine.Node;
 using Iridium.Actors.Engine.Protocol;
 using Iridium.Actors.Engine.Store;
@@ -132,13 +133,14 @@ internal sealed class Restorer(
         };
         // The program is fenced, so no further call can start.
         IReadOnlyList<long> started = await store.PendingCalls.ListStartedAsync(fenced.Instance).ConfigureAwait(false);
-        var request = new RestorePast(history, past.Snapshot, [.. started], change, now);
+        IReadOnlyList<long> ended = await store.Runs.ListEndedAsync(fenced, past.Runs).ConfigureAwait(false);
+        var request = new RestorePast(history, past.Snapshot, [.. started], [.. ended], change, now);
         // The program is out of service meanwhile, so this request waits for neither fuel nor memory.
         PastRestored answer = await new TenantTools(node.Workers, tenant)
             .AskAsync<PastRestored>(request, CancellationToken.None)
             .ConfigureAwait(false);
         _copies.Charge(tenant, Math.Clamp(answer.Fuel, 0, StepCheck.MaxIncrease));
-        (RuntimeCommit taken, bool hasLostEntries) = answer;
+        (RuntimeCommit taken, bool hasLostEntries, long[] keptRuns) = answer;
         if (StepCheck.Check(taken, stored) is { } violation)
             throw new InvalidDataException($"The worker's answer is impossible: {violation}.");
         if (hasLostEntries)
@@ -152,6 +154,8 @@ internal sealed class Restorer(
             PreviousEpoch = fenced.Epoch,
             OriginBlobs = [],
             DeletesPendingCalls = true,
+            StoppedBy = AuditScope.Current.Caller,
+            KeptRuns = keptRuns,
             WakesCallers = true,
             State = fenced.State.WithAllOldCallsOf(restored) with
             {

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Events;
+using Iridium.Palladium.Errors;
 using Iridium.Runtime.Events;
 using Iridium.Runtime.Runs;
 
@@ -155,12 +156,17 @@ internal sealed class RunTable(SqlDatabase database)
         if (!commit.DeletesPendingCalls && !(pending.HasEnded && mayHaveOpenRuns))
             return;
         DateTimeOffset now = commit.State?.EndedAt ?? commit.SettledAt;
-        string reason = pending.HasEnded ? "Its instance has ended." : "Its instance was restored to an earlier point.";
+        string by = Excerpt.Of(commit.StoppedBy);
+        string reason =
+            !pending.HasEnded ? $"Its instance was restored to an earlier point by {by}."
+            : by is "" ? "Its instance has ended."
+            : $"Its instance was ended by {by}.";
         transaction.Add(
             $"""
             UPDATE {ByInstance} SET status = 'cancelled', ended_at = {now}, outcome = {reason:encoded},
                 expires_at = CASE WHEN event IS NULL THEN {After(now, retention)} END
             WHERE {Owned.By(instance)} AND ended_at IS NULL
+                {SqlText.If(commit.KeptRuns.Length > 0, $"AND NOT (key IN {commit.KeptRuns})")}
             """
         );
     }
@@ -229,6 +235,16 @@ internal sealed class RunTable(SqlDatabase database)
             SELECT key FROM {ByInstance} WHERE {Owned.By(instance)} AND status = 'failed' AND +event IS NOT NULL
             ORDER BY +event, number LIMIT 1
             """
+        );
+
+    /// <summary>Returns those of the keys whose latest runs have ended.</summary>
+    public Task<IReadOnlyList<long>> ListEndedAsync(ProgramRecord program, long[] keys) =>
+        database.QueryAsync(
+            $"""
+            SELECT key FROM iridium_run WHERE tenant = {TenantTable.IdOf(program.Id.Tenant)}
+                AND program = {program.Id.Name} AND key IN {keys} AND retry = 0 AND ended_at IS NOT NULL
+            """,
+            row => row.Long("key")
         );
 
     /// <summary>Returns a deployment's runs for a run's event, unless they were skipped or replaced.</summary>

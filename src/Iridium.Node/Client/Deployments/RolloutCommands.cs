@@ -155,7 +155,8 @@ internal sealed class RolloutCommands
             ),
             new ClientCommand(
                 "restore",
-                "Return an instance's code and state to a point in its history",
+                "Return an instance's code and state to a point in its history; this cancels the unfinished runs "
+                    + "that began later, and drops the tasks and timers of ended ones",
                 [program, point],
                 async session =>
                 {

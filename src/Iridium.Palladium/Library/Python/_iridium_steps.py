@@ -49,8 +49,25 @@ def cancel(number):
 
 
 def cancel_all():
+    """The program ends. A task gets the result of a host function that it has requested, and is cancelled after that."""
+    for future in _loop.operations.values():
+        future._is_kept = True
     for task in list(_loop.program._tasks):
         task.cancel()
+
+
+def drop(number):
+    """Closing the coroutines releases their locks and timers. The host refuses whatever else they request."""
+    loop = _loop.program
+    loop._calls.pop(number, None)
+    for task in [task for task in loop._tasks if task._call == number]:
+        try:
+            task._coro.close()
+        except BaseException:
+            pass
+        if not task.done():
+            task._end("cancelled", None, CancelledError())
+        loop._retire(task)
 
 
 def check(wakes_all):
@@ -102,6 +119,18 @@ async def until(predicate):
 
 # Host calls that can be awaited
 
+class _Result(_loop.Future):
+    """The outcome of a host function. Cancelling it abandons the function, unless the program's end waits for that."""
+
+    _is_kept = False
+
+    def cancel(self, msg=None):
+        if not self._is_kept or self.done():
+            return super().cancel(msg)
+        self._late = CancelledError() if msg is None else CancelledError(msg)
+        return True
+
+
 class _Reply(_loop.Future):
     """The outcome of a call to another program. Cancelling it cancels that call, and it is done when that has ended."""
 
@@ -151,7 +180,7 @@ async def to_thread(func, /, *args, **kwargs):
 
 
 async def result_of(number, future=None):
-    future = _loop.operations[number] = future or _loop.Future()
+    future = _loop.operations[number] = future or _Result()
     try:
         return await future
     finally:

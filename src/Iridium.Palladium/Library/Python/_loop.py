@@ -123,6 +123,7 @@ class Task(Future):
     _is_work = True
     _was_aborted = False                       # whether one of its steps has exceeded a limit
     _was_asked = False                         # whether its caller has cancelled its call
+    _stopped_by = ""                           # the code outside its call that has cancelled one of that call's tasks
 
     _has_slept = False                         # whether a long wait has ended, so that its events continue no loop of handlers
 
@@ -174,6 +175,12 @@ class Task(Future):
         if self.done():
             return False
         self._cancelling += 1
+        if self._call and (root := self._loop._calls.get(self._call)):
+            # A callback, such as that of a timeout, belongs to the call that it cancels.
+            if (other := _current.task) and other._call != self._call:
+                root._stopped_by = str(getattr(other._coro, "__name__", "task"))
+            elif _running is None:
+                root._stopped_by = "<call>"
         if self._waits_for is not None and self._waits_for.cancel(msg):
             self._passed_on = self._passed_on or self._cancelling
         else:
@@ -373,7 +380,7 @@ class EventLoop:
         if error is None:
             returned(task._call, task._result, has_absorbed)
         else:
-            failed(task._call, "", error, _describe(error), has_absorbed)
+            failed(task._call, task._stopped_by, error, _describe(error), has_absorbed)
 
     def _break(self, task, error):
         """Ends a task, and its call, after the code that drives it has failed."""

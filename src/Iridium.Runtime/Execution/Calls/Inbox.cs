@@ -47,6 +47,7 @@ internal sealed class Inbox
         }
         _cancellations.AddRange(loop.Cancellations.Select(CallKey.Parse));
         _tasksStarted = loop.TasksStarted;
+        Dropped = new(loop.Dropped);
     }
 
     /// <summary>Creates an empty one without a journal.</summary>
@@ -77,6 +78,9 @@ internal sealed class Inbox
     public DeduplicationTable Deduplication { get; }
 
     public Occurrences Occurrences { get; } = new();
+
+    /// <summary>The numbers of ended calls whose tasks a restore has brought back, and that must not run.</summary>
+    public Queue<long> Dropped { get; }
 
     /// <summary>The calls that are queued, and the plain call that is running.</summary>
     public int Count => _queue.Count;
@@ -269,14 +273,23 @@ internal sealed class Inbox
         return call;
     }
 
-    /// <summary>Removes all tasks, and returns their calls in the order of their start.</summary>
-    public Call[] RemoveTasks() => Array.ConvertAll([.. _tasks.Keys.Order()], (long number) => RemoveTask(number)!);
+    /// <summary>Removes all tasks that are not kept, and returns their calls in the order of their start.</summary>
+    public Call[] RemoveTasks(Predicate<Call>? isKept = null) =>
+        [
+            .. _tasks
+                .Keys.Order()
+                .ToArray()
+                .Where(one => isKept?.Invoke(_tasks[one]) != true)
+                .Select(one => RemoveTask(one)!),
+        ];
 
     /// <summary>Notes that a call that has started is to get a <c>CancelledError</c>.</summary>
-    public void RequestCancellation(CallKey key)
+    public void RequestCancellation(CallKey key, string by)
     {
-        if (_pending.ContainsKey(key) && !_cancellations.Contains(key))
-            _cancellations.Add(key);
+        if (FindPending(key) is not { } call || _cancellations.Contains(key))
+            return;
+        call.StoppedBy = by;
+        _cancellations.Add(key);
     }
 
     public bool IsCancellationRequested(Call? call) =>
@@ -413,6 +426,7 @@ internal sealed class Inbox
         loop.Tasks.Add(_tasks);
         loop.Cancellations.AddRange(_cancellations.Select(key => key.ToString()));
         loop.TasksStarted = _tasksStarted;
+        loop.Dropped.AddRange(Dropped);
     }
 
     private void AddTask(long number, Call call)

@@ -68,14 +68,14 @@ internal sealed class RequestHandler(
             Invoke invoke => OnInvoke(delivery, invoke, ended),
             WriteLine line => OnLine(request, line, ended),
             GetResult get => OnGetResult(delivery, get),
-            CancelCall cancel => OnCancel(CallKey.Parse(cancel.Key), delivery.Stored),
-            Terminate { Graceful: { } end } when context.IsService => executor.End(end),
-            Terminate => executor.Terminate() || request.Attempt > 1 ? new Done() : ended,
+            CancelCall cancel => OnCancel(CallKey.Parse(cancel.Key), cancel.By, delivery.Stored),
+            Terminate { Graceful: { } end, By: var by } when context.IsService => executor.End(end, by),
+            Terminate { By: var by } => executor.Terminate(by) || request.Attempt > 1 ? new Done() : ended,
             var other => throw new ArgumentException($"The runtime does not handle {other.GetType().Name}."),
         };
         if (response is not null)
             runtime.Respond(delivery, response);
-        if (inbox.HasCancellations || executor.EndingDeadline is not null)
+        if (inbox.HasCancellations || (host.Ending.HasBegun && !executor.HasEnded))
             runtime.Tick(now);
         runtime.Deadlocks.SendProbes();
     }
@@ -125,7 +125,9 @@ internal sealed class RequestHandler(
             if (executor.IsStarting)
                 return host.Events.AwaitTurn("its top-level code has not succeeded yet");
             if (executor.HasEnded || host.Ending.HasBegun)
-                return new Busy("it is ending");
+                return new Busy(
+                    host.AwaitsHost ? "it is ending, and waits for its requests to be answered" : "it is ending"
+                );
             if (runtime.Upgrades.IsPending)
                 return host.Events.AwaitTurn("it is being upgraded");
             Call? current = runtime.IsInCall ? runtime.RunningCall : null;
@@ -272,12 +274,12 @@ internal sealed class RequestHandler(
         return null;
     }
 
-    public IResponse OnCancel(CallKey key, CallResult? stored)
+    public IResponse OnCancel(CallKey key, string by, CallResult? stored)
     {
         if (inbox.FindPending(key) is not { } call)
             return (inbox.FindResult(key) ?? stored)?.ToResponse() ?? NotFound();
         if (executor.Service.HasStarted(call, executor.Current!))
-            return executor.Service.RequestCancel(call);
+            return executor.Service.RequestCancel(call, by);
         var withdrawal = new Withdrawal { Key = key.ToString(), At = runtime.Now.ToUnixTimeMilliseconds() };
         return Accept(new JournalRecord { CallWithdrawn = withdrawal });
     }
@@ -355,7 +357,7 @@ internal sealed class RequestHandler(
         else if (isNew && cancellation.Chain is { } chain)
             runtime.Deadlocks.ExtendChain(key, chain);
         else if (isNew && !cancellation.IsInquiry)
-            OnCancel(key, stored: null);
+            OnCancel(key, "its caller", stored: null);
         if (isNew && isInOrder)
             runtime.Record(RecordForMessage(request));
         return cancellation.IsInquiry && !OutlastsCancellation(key) ? new Done() : new Accepted();

@@ -1,8 +1,10 @@
 using System.Text;
 using Iridium.Palladium;
+using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Failures;
 using Iridium.Runtime.Protocol;
+using Iridium.Runtime.Runs;
 
 namespace Iridium.Runtime.Execution;
 
@@ -27,6 +29,9 @@ internal sealed class RuntimeCallRunner(
     private long? _cautionBarrier;
     private long _inheritedCalls;
     private bool _needsSnapshot;
+
+    /// <summary>The function of the call that has begun last. Only a message depends on it.</summary>
+    private string? _latestFunction;
 
     /// <summary>The calls that have completed.</summary>
     public long Calls { get; private set; } = snapshot.Calls;
@@ -67,6 +72,7 @@ internal sealed class RuntimeCallRunner(
 
     private bool HasStep(ProgramLoop loop) =>
         loop.IsBusy
+        || inbox.Dropped.Count > 0
         || host.Operations.NextResult is not null
         || inbox.NextCancelledTask != 0
         || loop.NextTimer <= LoopTime
@@ -81,9 +87,7 @@ internal sealed class RuntimeCallRunner(
             return false;
         if (phase != EndingPhase.Draining)
             return loop.TaskCount == 0;
-        Operations operations = host.Operations;
-        bool isInFlight =
-            operations.IsCallingHost || operations.PythonCalls.Count > 0 || operations.NextResult is not null;
+        bool isInFlight = host.AwaitsHost || host.Operations is { PythonCalls.Count: > 0 } or { NextResult: not null };
         return !isInFlight && inbox.FindTask(host.Ending.Caller) is null;
     }
 
@@ -106,11 +110,12 @@ internal sealed class RuntimeCallRunner(
     }
 
     /// <param name="at">Unix milliseconds.</param>
-    public void FailPendingCalls(CallResult failure, long at)
+    /// <param name="kept">The keys of the runs whose tasks continue.</param>
+    public void FailPendingCalls(CallResult failure, long at, HashSet<long> kept)
     {
         foreach (ScheduledCall timer in host.Schedule.Timers)
             inbox.Complete(timer.Call, failure.Clone(), at);
-        foreach (Call task in inbox.RemoveTasks())
+        foreach (Call task in inbox.RemoveTasks(call => kept.Contains(ProgramRun.KeyOf(call))))
             inbox.Complete(task, failure.Clone(), at);
         while (inbox.Count > 0)
             inbox.Complete(inbox.Dequeue(), failure.Clone(), at);
@@ -153,10 +158,10 @@ internal sealed class RuntimeCallRunner(
     /// Raises <c>CancelledError</c> in a task at its next step, and in a plain call when it is blocked.
     /// </summary>
     /// <returns>The response to the request.</returns>
-    public IResponse RequestCancel(Call call)
+    public IResponse RequestCancel(Call call, string by)
     {
-        log.Record(new JournalRecord { CancellationRequested = call.Key.ToString() });
-        inbox.RequestCancellation(call.Key);
+        log.Record(new JournalRecord { CancellationRequested = call.Key.ToString(), By = by });
+        inbox.RequestCancellation(call.Key, by);
         return new Accepted();
     }
 
@@ -202,6 +207,10 @@ internal sealed class RuntimeCallRunner(
                     FailTask(failed.Function, result);
                 if (inbox.RemoveTask(failed.CallNumber) is not { } task)
                     return;
+                // The event loop names the task that has cancelled this one, but cannot name a plain call.
+                string by = failed.Function is "<call>" ? _latestFunction ?? "" : failed.Function;
+                if (failed.Function.Length > 0 && task.StoppedBy is "")
+                    task.StoppedBy = by is "" ? "another call" : $"{Excerpt.Of(by)}()";
                 Finish(current, task, result, failed.HasAbsorbed);
                 break;
             default:
@@ -258,6 +267,7 @@ internal sealed class RuntimeCallRunner(
             inbox.Complete(inbox.Dequeue(), new CallResult(), call.At);
         else
         {
+            _latestFunction = call.Function;
             log.Observer?.CallStarted(call);
             host.Causation.BeginCall(current, call);
             host.Events.Begin(call);
@@ -318,7 +328,7 @@ internal sealed class RuntimeCallRunner(
     public bool HasChoice(ProgramLoop loop) =>
         loop.Exists
         && (
-            inbox.TaskCount > 0
+            inbox.TaskCount + inbox.Dropped.Count > 0
             || loop.TaskCount > 0
             || host.Operations.Count > 0
             || loop.IsBusy
@@ -333,6 +343,7 @@ internal sealed class RuntimeCallRunner(
         new(LoopTime)
         {
             CancelledCall = inbox.NextCancelledTask,
+            DroppedCall = inbox.Dropped.FirstOrDefault(),
             CancelsAll = MustCancelTasks,
             Result = host.Operations.NextResult is { } result ? (result.Number, result.At) : null,
             CallAt =
@@ -355,6 +366,9 @@ internal sealed class RuntimeCallRunner(
             case LoopStep.CancelAll:
                 host.Ending.NoteTasksCancelled();
                 inbox.DropParked(_ => true);
+                break;
+            case LoopStep.Drop:
+                inbox.Dropped.Dequeue();
                 break;
             case LoopStep.Fire:
                 host.Causation.BeginLoopTimer(current, current.Loop.NextTimer!.Value);
@@ -395,15 +409,26 @@ internal sealed class RuntimeCallRunner(
         failures.ReportUnobserved(function, result, host.Events.LatestDepth);
     }
 
-    /// <summary>Tells a caller that its call has not simply been dropped with the program.</summary>
-    private CallResult CancelledByEnding(Call call, CallResult cancelled) =>
-        CallResult.Failed(
-            FailureKind.Ended,
-            $"{call.Function}() had started, and was cancelled (CancelledError) when its program ended. "
-                + Failed.Ended(context.Id, host.Ending.Status, host.Ending.FreesName).Message,
-            CallResult.Cancelled,
-            cancelled.Traceback
-        );
+    /// <summary>Says who has caused a call's <c>CancelledError</c>. If nobody has, the call has failed.</summary>
+    private CallResult Attribute(Call call, CallResult cancelled)
+    {
+        if (call.Interruption == Interruption.ByEnding || host.Ending.Phase == EndingPhase.CleaningUp)
+            return CallResult.Failed(
+                FailureKind.Ended,
+                $"{call.Function}() had started, and was cancelled (CancelledError) when "
+                    + (host.Ending.By is "" ? "its program ended. " : $"{host.Ending.By} ended its program. ")
+                    + (call.Undecided is null ? "" : $"The approval or callback of {call.Undecided}() was cancelled. ")
+                    + Failed.Ended(context.Id, host.Ending.Status, host.Ending.FreesName).Message,
+                CallResult.Cancelled,
+                cancelled.Traceback
+            );
+        if (call.StoppedBy is "")
+            cancelled.Type = CallResult.StrayCancellation;
+        cancelled.Message += call.StoppedBy is ""
+            ? $": {call.Function}() has awaited something that was cancelled. Catch the exception if you expect that."
+            : $": {call.Function}() was cancelled by {call.StoppedBy}.";
+        return cancelled;
+    }
 
     private static CallResult Skipped(string function) =>
         CallResult.Failed(
@@ -461,10 +486,8 @@ internal sealed class RuntimeCallRunner(
     /// <param name="hasAbsorbed">Whether the call's task was cancelled in time.</param>
     private void Finish(RuntimeMachine current, Call? call, CallResult result, bool hasAbsorbed = false)
     {
-        bool isCancelledByEnding =
-            call?.Interruption == Interruption.ByEnding || host.Ending.Phase == EndingPhase.CleaningUp;
-        if (call is not null && isCancelledByEnding && result.Type == CallResult.Cancelled)
-            result = CancelledByEnding(call, result);
+        if (call is not null && result.Type == CallResult.Cancelled)
+            result = Attribute(call, result);
         result.HasAbsorbedCancellation = hasAbsorbed || call is { Interruption: Interruption.ByCaller };
         log.Observer?.CallFinished(call, result);
         log.Step(result.Failure == 0 ? result.Value.Span : Encoding.UTF8.GetBytes(result.Type), current.Fuel);

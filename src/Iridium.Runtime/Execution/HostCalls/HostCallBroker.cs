@@ -75,9 +75,17 @@ internal sealed class HostCallBroker(
 
     /// <summary>Whether the blocked code sleeps, waits in the event loop, or waits for a decision.</summary>
     /// <remarks>Any other call only takes time, as computing does, also between attempts or at a rate limit.</remarks>
-    public bool IsWaiting =>
-        Request is HostCallRequest.Sleep or LoopRequest.Wait
-        || (_isUndecided && Pending is { Deferred: > 0, Deadline: > 0 });
+    public bool IsWaiting => Request is HostCallRequest.Sleep or LoopRequest.Wait || IsUndecided;
+
+    /// <summary>Whether a host call has no result, and needs no decision to get one. An ending waits for it.</summary>
+    public bool AwaitsHost => IsCallingHost || Operations.IsCallingHost || IsDelayed;
+
+    private bool IsUndecided => _isUndecided && Pending is { Deferred: > 0, Deadline: > 0 };
+
+    /// <summary>Whether a host function waits for a rate limit, or for its next attempt.</summary>
+    private bool IsDelayed =>
+        Operations.IsDelayed
+        || (Pending is { Deadline: > 0 } and ({ Deferred: > 0 } or { FailedAttempts: > 0 }) && !IsUndecided);
 
     /// <summary>Whether a host function, or an operation on another program, is in flight.</summary>
     public bool IsCallingHost => Pending is { Deadline: 0, Message: 0, AwaitsOperation: false };
@@ -114,6 +122,7 @@ internal sealed class HostCallBroker(
             Events.NoteSleep(machine, length);
         HostResultData? result = request switch
         {
+            not LoopRequest.Abandon when machine.Step == LoopStep.Drop => HostResultData.Cancelled,
             HostCallRequest.Invalid invalid => invalid.Error,
             HostCallRequest.Me or HostCallRequest.Info or HostCallRequest.ListTimers => ResultWithoutEffect(request),
             HostCallRequest.Sleep sleep => Block(machine, sleep, new() { Deadline = log.Clock.After(sleep.Duration) }),
@@ -194,8 +203,10 @@ internal sealed class HostCallBroker(
         Operations.RetryDue();
         if (Pending is null)
             return null;
-        if (!Pending.IsCancelling && IsCancelled(machine))
+        if (!Pending.IsCancelling && IsCancelled(machine, AwaitsHost))
         {
+            if (IsUndecided && Request is HostCallRequest.HostFunction undecided)
+                inbox.RunningCall(machine)!.Undecided = undecided.Name;
             if (Request is not HostCallRequest.Call)
                 return HostResultData.Cancelled;
             log.RecordTime();
@@ -255,10 +266,27 @@ internal sealed class HostCallBroker(
             (Pending is not null && number == machine!.HostCalls + 1) || Operations.Find(number) is not null;
         if (isApplied && Pending?.Deferred == number)
             _isUndecided = result.IsUndecided;
+        if (isApplied && result.IsUndecided)
+            Operations.NoteUndecided(number);
         if (result.HasRows && !continues)
             gate.Settle(number, isAnswered: isApplied);
         if (_decidedInFlight?.Remove(number) == true)
             Check(machine, number);
+    }
+
+    /// <summary>
+    /// Keeps an ending from cutting a host call short. While it drains, only a delay stops its time, or a task that
+    /// makes one request after another would never be cancelled.
+    /// </summary>
+    public void HoldEnding() => Ending.Hold(Ending.IsCancelling ? AwaitsHost : IsDelayed);
+
+    /// <summary>Cancels an approval or a callback that a cancelled task of an ending program waits for.</summary>
+    public void CancelUndecided(Operation undecided)
+    {
+        inbox.FindTask(undecided.Owner)?.Undecided = undecided.Function;
+        HostResult cancelled = Operations.ToRecord(undecided, HostResultData.Cancelled);
+        log.Record(new JournalRecord { OperationCompleted = cancelled });
+        Operations.Complete(cancelled);
     }
 
     /// <summary>
@@ -487,7 +515,8 @@ internal sealed class HostCallBroker(
     /// Whether the blocked code is that of a cancelled call. A task that the call has created is not interrupted in its
     /// place.
     /// </summary>
-    private bool IsCancelled(RuntimeMachine machine)
+    /// <param name="awaitsHost">Whether it may be waiting for a host call that an ending must not cut short.</param>
+    private bool IsCancelled(RuntimeMachine machine, bool awaitsHost)
     {
         bool isInterruptible =
             Request
@@ -497,7 +526,7 @@ internal sealed class HostCallBroker(
                 or LoopRequest.Wait;
         if (!isInterruptible || inbox.RunningCall(machine) is not { } call)
             return false;
-        bool isRequested = inbox.IsCancellationRequested(call) || IsCancelledByEnding(machine, call);
+        bool isRequested = inbox.IsCancellationRequested(call) || (!awaitsHost && IsCancelledByEnding(machine, call));
         return isRequested && (machine.Loop.CurrentCall == 0 || machine.Loop.IsInTaskOfCall);
     }
 
@@ -559,6 +588,7 @@ internal sealed class HostCallBroker(
             {
                 TraceParent = TraceParentOf(machine) ?? "",
                 Depth = Events.DepthOf(machine),
+                Owner = machine.Loop.CurrentCall,
             };
             operation.Chain.AddRange(chain);
             return Operations.Start(machine, request, operation, inbox.RunningCall(machine), Acknowledged);
@@ -588,8 +618,11 @@ internal sealed class HostCallBroker(
 
     private HostResultData EndSelf(RuntimeMachine machine, HostCallRequest.End end)
     {
-        long publishedAt = inbox.RunningCall(machine)?.Event?.PublishedAt ?? Events.UnsettledAt;
-        Ending.Begin(machine, end.FreesName, publishedAt);
+        Call? running = inbox.RunningCall(machine);
+        string by = (running?.Function ?? machine.Function) is [_, ..] function
+            ? $"{function}()"
+            : "its top-level code";
+        Ending.Begin(machine, end.FreesName, running?.Event?.PublishedAt ?? Events.UnsettledAt, by);
         return HostResultData.None;
     }
 
@@ -683,7 +716,7 @@ internal sealed class HostCallBroker(
         log.Observer?.HostCallStarted(machine.HostCalls + 1);
         if (EffectOf(request) is var (function, program))
             machine.Calls!.Effects.Add(function, program);
-        if (log.IsLive && IsCancelled(machine))
+        if (log.IsLive && IsCancelled(machine, request is LoopRequest.Wait && AwaitsHost))
             CompleteNow(machine, HostResultData.Cancelled with { Message = Unsent });
         else
             EmitPending(machine);

@@ -26,6 +26,7 @@ internal sealed class Operations(
     private readonly Dictionary<string, SortedSet<long>> _messagesTo = [];
     private readonly SortedSet<(long Due, long Number)> _retries = [];
     private readonly SortedSet<(long At, long Number)> _overdue = [];
+    private readonly SortedSet<long> _undecided = [];
     private readonly LinkedList<HostResult> _results = [];
     private readonly List<HostResult> _taken = [];
     private long _argumentBytes;
@@ -41,6 +42,12 @@ internal sealed class Operations(
 
     /// <summary>Whether a host function is running, which another activation would have to call again.</summary>
     public bool IsCallingHost => _inFlight.Count > _byMessage.Count + _retries.Count;
+
+    /// <summary>Whether a host function waits for a rate limit, or for its next attempt.</summary>
+    public bool IsDelayed => _retries.Count > _undecided.Count;
+
+    /// <summary>The oldest host function that has found no decision in its latest attempt of this activation.</summary>
+    public Operation? NextUndecided => _undecided.Count == 0 ? null : _inFlight[_undecided.Min];
 
     /// <summary>The calls to other programs, in no order.</summary>
     public IReadOnlyCollection<Operation> PythonCalls => _byMessage.Values;
@@ -119,6 +126,12 @@ internal sealed class Operations(
     {
         if (Find(number) is { IsDeferred: true, RetryDue: > 0 } operation)
             Repeat(operation);
+    }
+
+    public void NoteUndecided(long number)
+    {
+        if (Find(number) is { RetryDue: > 0 })
+            _undecided.Add(number);
     }
 
     /// <summary>Repeats the host functions that an earlier activation had in flight, or pending.</summary>
@@ -371,6 +384,7 @@ internal sealed class Operations(
     private void SetRetry(Operation operation, long due)
     {
         _retries.Remove((operation.RetryDue, operation.Number));
+        _undecided.Remove(operation.Number);
         operation.RetryDue = due;
         if (due > 0)
             _retries.Add((due, operation.Number));

@@ -224,7 +224,8 @@ internal sealed partial class HostResult
             RetryDue = delay is null ? 0 : clock.After(delay.Value),
             IsDeferred = result.DeferredFor is not null,
             IsUnrepeatable = result.IsUnrepeatable,
-            WasRefused = result.WasRefused,
+            // An earlier attempt may have been sent.
+            WasRefused = result.WasRefused && failedAttempts == 0,
         };
     }
 
@@ -257,6 +258,9 @@ internal sealed partial class Call
 
     public CallKey Key => CallKey.Of(Sender, Number, IdempotencyKey);
 
+    /// <summary>The function whose approval or callback an ending has cancelled. It is not stored.</summary>
+    public string? Undecided { get; set; }
+
     /// <summary>About what the call takes in memory, in bytes.</summary>
     public int Size => 500 + 2 * Function.Length + Arguments.Length;
 
@@ -285,8 +289,11 @@ internal sealed partial class Call
 
 internal sealed partial class CallResult
 {
-    /// <summary>The <see cref="Type"/> of a call that was cancelled.</summary>
+    /// <summary>The <see cref="Type"/> of a call that a person or another run has stopped.</summary>
     public const string Cancelled = "CancelledError";
+
+    /// <summary>The <see cref="Type"/> of a call that has failed with a <c>CancelledError</c> of its own.</summary>
+    public const string StrayCancellation = "asyncio.CancelledError";
 
     /// <summary>The characters kept of an exception's message and of its traceback.</summary>
     private const int MaxText = 10_000;

@@ -110,6 +110,7 @@ internal sealed class CatalogRow(
             CallWatches = taken.CallWatches,
             AcceptedEvents = taken.AcceptedEvents,
             Runs = taken.Runs,
+            StoppedBy = taken.StoppedBy,
             WakesEvents = taken.WakesEvents,
             SettledAt = now,
             WaitingSince = taken.WaitingSince,

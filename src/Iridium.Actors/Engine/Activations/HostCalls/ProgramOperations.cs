@@ -75,7 +75,7 @@ internal sealed class ProgramOperations(
             }
             catch (ArgumentException invalid)
             {
-                return HostResultData.Error("ValueError", invalid.Message);
+                return HostResultData.Error("ValueError", invalid.Message) with { WasRefused = true };
             }
             catch (QuotaExceededException exceeded)
             {
@@ -213,7 +213,11 @@ internal sealed class ProgramOperations(
         CancellationToken stopped
     )
     {
-        var terminate = new Terminate { Graceful = new GracefulEnd(call.Cause, end.FreesName, end.Waits) };
+        var terminate = new Terminate
+        {
+            Graceful = new GracefulEnd(call.Cause, end.FreesName, end.Waits),
+            By = $"'{Id.Name}'",
+        };
         var request = new PendingRequest(ProgramId.Parse(Id.Tenant, end.Program), terminate)
         {
             Generation = Generation,
