@@ -83,6 +83,7 @@ public static class IridiumStore
                         version < StoreSchema.Version ? [] : [.. await LeaseTable.DescribeAsync(transaction)]
                     )
                     {
+                        Problem = await StoreSettings.FindProblemAsync(transaction, parsed),
                         OldestSnapshot =
                             parsed.Dialect == SqlDialect.PostgreSql
                                 ? await PostgreSqlMonitor.FindOldestSnapshotAsync(transaction)

@@ -138,7 +138,10 @@ internal sealed class DoctorCommand(
             StoreReport report = await IridiumStore.InspectAsync(location, interrupted);
             RegisteredNode[] live = [.. report.Nodes.Where(node => node.Silence <= MaxSilence)];
             string schema = report.SchemaVersion == 0 ? "empty" : $"schema version {report.SchemaVersion}";
-            Write("ok", "store", $"{report.Description}, {schema}, live nodes: {live.Length}");
+            if (report.Problem is { } problem)
+                Fail("store", problem);
+            else
+                Write("ok", "store", $"{report.Description}, {schema}, live nodes: {live.Length}");
             if (IridiumStore.IsPostgreSql(location))
                 CheckSnapshot(report.OldestSnapshot);
             foreach (RegisteredNode silent in report.Nodes.Except(live))

@@ -27,23 +27,33 @@ public sealed class LocationTests
     }
 
     [Theory]
-    [InlineData("")]
-    [InlineData("Sever=db;Password=s3cret")]
-    [InlineData("Host=db;Password=a;s3cret=b")]
-    [InlineData("Host=db;Port=s3cret")]
-    [InlineData("Password=s3cret")]
-    [InlineData("host=db user=app password=s3cret")]
-    [InlineData("Host=db;Database=shop Password=s3cret")]
-    [InlineData("Data Source=shop.db")]
-    [InlineData("$(DATABASE_URL)")]
-    [InlineData("${DATABASE_URL}")]
-    [InlineData("mysql://app:s3cret@db/shop")]
-    [InlineData("postgres:/app:s3cret@db/shop")]
-    [InlineData("postgres://app:12/s3cret@db/shop")]
-    [InlineData("postgres://app:s3cret@db/shop?colour=red")]
-    public void An_invalid_location_is_rejected_without_its_password(string text)
+    [InlineData("", "empty")]
+    [InlineData("Sever=db;Password=s3cret", "'Sever' is unknown")]
+    [InlineData("Host=db;Password=a;s3cret=b", "setting 3 ")]
+    [InlineData("Host=db;Password=a;hidden=b", "setting 3 ")]
+    [InlineData("Host=db;Password=s3cret;Databse=shop", "did you mean 'Database'")]
+    [InlineData("Host=db;Password='a;s3cret';Port=1;Colour=red", "'Colour' is unknown")]
+    [InlineData("Host=db;Password='s3cret", "value of 'Password'")]
+    [InlineData("Host=db;hidden", "setting 2 ")]
+    [InlineData("Host=db;Port=s3cret", "value of 'Port'")]
+    [InlineData("Password=s3cret", "no host")]
+    [InlineData("host=db user=app password=s3cret", "semicolons")]
+    [InlineData("Host=db;Database=shop Password=s3cret", "semicolons")]
+    [InlineData("Data Source=shop.db", "'Data Source' is unknown")]
+    [InlineData("$(DATABASE_URL)", "variable")]
+    [InlineData("${DATABASE_URL}", "variable")]
+    [InlineData("mysql://app:s3cret@db/shop", "scheme")]
+    [InlineData("postgres:/app:s3cret@db/shop", "scheme")]
+    [InlineData("postgres://app:12/s3cret@db/shop", "percent-encoded")]
+    [InlineData("postgres://app:12?hidden=x@db/shop", "percent-encoded")]
+    [InlineData("postgres://app:s3cret@db:port/shop", "its port")]
+    [InlineData("postgres://app:s3cret@db/shop?colour=red", "'colour' is unknown")]
+    [InlineData("postgres://app:s3cret@db/shop?sslmode=maybe", "value of 'sslmode'")]
+    public void An_invalid_location_is_rejected_with_its_wrong_part_and_without_its_password(string text, string part)
     {
         var error = Assert.Throws<StoreUnavailableException>(() => StoreLocation.Parse(text));
+        Assert.Contains(part, error.Message);
+        Assert.DoesNotContain("hidden", error.Message);
         Assert.DoesNotContain("s3cret", error.ToString());
     }
 

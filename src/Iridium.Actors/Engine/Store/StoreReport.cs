@@ -13,6 +13,9 @@ internal sealed record StoreReport(string Description, int SchemaVersion, Immuta
 {
     /// <summary>Null on SQLite, and if nobody else holds a snapshot.</summary>
     public HeldSnapshot? OldestSnapshot { get; init; }
+
+    /// <summary>The setting for which a node would refuse it; null if there is none.</summary>
+    public string? Problem { get; init; }
 }
 
 /// <summary>What keeps PostgreSQL from removing the rows that were changed or deleted since it began.</summary>

@@ -140,7 +140,16 @@ internal sealed class StoreActor : ReceiveActor, IWithTimers, ILeaseHost
         _machine.OnFailed(failure.Message, isOutage);
     }
 
-    void ILeaseHost.Open() => _parts.Store.OpenAsync().PipeTo(Self, success: id => new Opened(id));
+    void ILeaseHost.Open()
+    {
+        OpenAsync(_parts.Store).PipeTo(Self, success: id => new Opened(id));
+
+        static async Task<string> OpenAsync(ProgramStore store)
+        {
+            await StoreSettings.RequireAsync(store.Database).ConfigureAwait(false);
+            return await store.OpenAsync().ConfigureAwait(false);
+        }
+    }
 
     void ILeaseHost.AcceptRewind() => _parts.Store.AcceptRewindAsync().PipeTo(Self, success: () => new Rewound());
 

@@ -288,6 +288,9 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     private async Task<string> OpenOnceAsync()
     {
         int version = await InspectAsync(read => StoreSchema.ReadVersionAsync(read, location)).ConfigureAwait(false);
+        // An export only reads, so it may use a replica. A node checks the settings of an existing store itself.
+        if (version < StoreSchema.Version)
+            await StoreSettings.RequireAsync(this).ConfigureAwait(false);
         await TranslateErrorsAsync(ConfigureAndMigrateAsync(version)).ConfigureAwait(false);
         (string id, long generation) = await InspectAsync(StoreSchema.ReadIdentityAsync).ConfigureAwait(false);
         _receipts.Restart(generation);

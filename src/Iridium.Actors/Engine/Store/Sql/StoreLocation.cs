@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+using Iridium.Vm.Assembly;
 using Npgsql;
 
 namespace Iridium.Actors.Engine.Store.Sql;
@@ -5,7 +7,7 @@ namespace Iridium.Actors.Engine.Store.Sql;
 /// <summary>
 /// A parsed <see cref="StoreOptions.Location"/>. Its string form and its errors never contain credentials.
 /// </summary>
-internal sealed class StoreLocation(SqlDialect dialect, string target, string description)
+internal sealed partial class StoreLocation(SqlDialect dialect, string target, string description)
 {
     private const string Memory = ":memory:";
 
@@ -20,6 +22,8 @@ internal sealed class StoreLocation(SqlDialect dialect, string target, string de
         ["gssencmode"] = "GSS Encryption Mode",
         ["target_session_attrs"] = "Target Session Attributes",
     };
+
+    private static readonly string[] CommonKeywords = ["Host", "Port", "Database", "Username", "Password", "SslMode"];
 
     public SqlDialect Dialect => dialect;
 
@@ -54,21 +58,13 @@ internal sealed class StoreLocation(SqlDialect dialect, string target, string de
             if (location.StartsWith("postgres:") || location.StartsWith("postgresql:"))
                 throw Invalid("its URL scheme must be followed by '://'");
             if (IsConnectionString(location))
-                return ForPostgreSql(new NpgsqlConnectionStringBuilder(location));
+                return ForPostgreSql(ParseSettings(location));
             string path = Path.GetFullPath(location);
             return new StoreLocation(SqlDialect.Sqlite, path, path);
         }
-        catch (Exception error)
-            when (error
-                    is ArgumentException
-                        or FormatException
-                        or OverflowException
-                        or KeyNotFoundException
-                        or InvalidCastException
-            )
+        catch (Exception error) when (IsMalformed(error))
         {
-            // The parser's message can quote a part of the password.
-            throw Invalid("it has an unknown keyword or a malformed value");
+            throw Invalid("it is malformed");
         }
     }
 
@@ -84,6 +80,49 @@ internal sealed class StoreLocation(SqlDialect dialect, string target, string de
     private static bool MentionsPassword(string? text) =>
         text?.Replace(" ", "").ToLowerInvariant() is { } plain
         && (plain.Contains("password=") || plain.Contains("pwd=") || plain.Contains("psw="));
+
+    /// <summary>Matches the errors of a parser. Their messages can quote a part of the password.</summary>
+    private static bool IsMalformed(Exception error) =>
+        error is ArgumentException or FormatException or OverflowException or KeyNotFoundException or InvalidCastException;
+
+    /// <summary>Tries each setting alone first, because Npgsql's error does not always say which one is wrong.</summary>
+    private static NpgsqlConnectionStringBuilder ParseSettings(string text)
+    {
+        string[] parts = [.. Setting().Matches(text).Select(match => match.Value.Trim()).Where(part => part != "")];
+        for (int index = 0; index < parts.Length; index++)
+            Apply(parts, index, name => name, () => _ = new NpgsqlConnectionStringBuilder(parts[index]));
+        return new NpgsqlConnectionStringBuilder(text);
+    }
+
+    /// <summary>Applies one setting. An error names it by its keyword or its place, and never shows its value.</summary>
+    /// <param name="translate">Returns Npgsql's keyword for a name.</param>
+    private static void Apply(string[] parts, int index, Func<string, string> translate, Action apply)
+    {
+        try
+        {
+            apply();
+        }
+        catch (Exception error) when (IsMalformed(error))
+        {
+            string name = parts[index].Split('=') is [var before, _, ..] ? before.Trim() : "";
+            if (new NpgsqlConnectionStringBuilder().ContainsKey(translate(name)))
+                throw Invalid($"the value of '{name}' is malformed");
+            // A separator in a password turns the rest of it into a setting.
+            bool isHidden = index > 0 && MentionsPassword(parts[index - 1]) || !Keyword().IsMatch(name);
+            string reason = isHidden ? $"setting {index + 1} has no known keyword" : $"the keyword '{name}' is unknown";
+            throw Invalid(
+                Spelling.Nearest(name, CommonKeywords) is { } meant ? $"{reason} (did you mean '{meant}'?)"
+                : isHidden ? $"{reason} (a password that contains a separator must be quoted or encoded)"
+                : reason
+            );
+        }
+    }
+
+    [GeneratedRegex("""[^;=]*(=\s*('([^']|'')*'|"([^"]|"")*")?[^;]*)?""")]
+    private static partial Regex Setting();
+
+    [GeneratedRegex("^[A-Za-z_ -]{1,40}$")]
+    private static partial Regex Keyword();
 
     private static StoreLocation ForPostgreSql(NpgsqlConnectionStringBuilder settings)
     {
@@ -145,24 +184,33 @@ internal sealed class StoreLocation(SqlDialect dialect, string target, string de
         string host = Uri.UnescapeDataString(url[(at + 1)..end]);
         if (!host.Contains(',') && host.LastIndexOf(':') is var colon && colon > host.LastIndexOf(']'))
         {
-            settings.Port = ushort.Parse(host[(colon + 1)..]);
+            settings.Port =
+                ushort.TryParse(host[(colon + 1)..], out ushort port) && port > 0
+                    ? port
+                    : throw Invalid("its port must be a number from 1 to 65535");
             host = host[..colon];
         }
         settings.Host = host.Contains(',') ? host : host.Trim('[', ']');
         if (pathAndQuery[0].Length > 1)
             settings.Database = Uri.UnescapeDataString(pathAndQuery[0][1..]);
-        foreach (
-            string parameter in pathAndQuery.ElementAtOrDefault(1)?.Split('&', StringSplitOptions.RemoveEmptyEntries)
-                ?? []
-        )
+        string[] parts = pathAndQuery.ElementAtOrDefault(1)?.Split('&', StringSplitOptions.RemoveEmptyEntries) ?? [];
+        foreach ((int index, string part) in parts.Index())
         {
-            if (parameter.Split('=', 2) is not [var name, var encoded])
-                throw new FormatException();
-            string value = Uri.UnescapeDataString(encoded);
-            settings[UrlParameters.GetValueOrDefault(name) ?? Uri.UnescapeDataString(name).Replace("_", "")] =
-                name == "sslmode" ? value.Replace("-", "") : value;
+            // Without credentials before the host, this may be the end of a password that has a question mark.
+            if (at < 0 && part.Contains('@') && !settings.ContainsKey(KeywordOf(part.Split('=')[0])))
+                throw Invalid("its password must be percent-encoded");
+            Apply(parts, index, KeywordOf, () =>
+            {
+                if (part.Split('=', 2) is not [var name, var encoded])
+                    throw new FormatException();
+                string value = Uri.UnescapeDataString(encoded);
+                settings[KeywordOf(name)] = name == "sslmode" ? value.Replace("-", "") : value;
+            });
         }
         return settings;
+
+        static string KeywordOf(string name) =>
+            UrlParameters.GetValueOrDefault(name) ?? Uri.UnescapeDataString(name).Replace("_", "");
     }
 
     private static StoreUnavailableException Invalid(string reason) =>
