@@ -404,7 +404,11 @@ internal sealed class ProgramRuntime
             Journal.Tenant = Context.Id.Tenant;
             Execution.Service.RequireSnapshot();
         }
+        bool isSetBack = now < Now.AddSeconds(-1);
         Journal.Advance(now);
+        // Each activation would otherwise find the step again, and start the remaining lengths of all timers anew.
+        if (isSetBack)
+            Journal.RecordTime();
         Inbox.DropResultsBefore((now - Context.Options.ResultRetention).ToUnixTimeMilliseconds());
         // No record says for how long an ending has waited for the host.
         if (Context.IsFailover || Host.AwaitsHost)

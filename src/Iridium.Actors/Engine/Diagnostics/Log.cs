@@ -188,6 +188,14 @@ internal static partial class Log
     public static partial void StoreWentBack(this ILogger logger, string store);
 
     [LoggerMessage(
+        152,
+        LogLevel.Warning,
+        "The store's clock has been set back by {Step}. Schedules, timers and waiting events follow the present time. "
+            + "What became due or expired while the clock was ahead has happened early"
+    )]
+    public static partial void ClockWentBack(this ILogger logger, TimeSpan step);
+
+    [LoggerMessage(
         95,
         LogLevel.Warning,
         "{Function}() names the rate limit {Limit}, which does not exist, so its calls are not limited. "

@@ -170,7 +170,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
                 .Inbox.PollAsync(
                     Horizon,
                     withHealth: store.HealthNotices.HasHandler,
-                    housekeeping: [store.Health.Sweepable(_parts.Clock.Now)]
+                    housekeeping: [store.Health.Sweepable(_parts.Clock.Now), ClockCorrection.Sweepable]
                 )
                 .ConfigureAwait(false);
             bool hasDueWork = inbox.Length > 0 || (work & ~DueWork.Jobs) != DueWork.None;

@@ -235,7 +235,7 @@ internal sealed class BatchActions(
     {
         Coverage.Reach(RareBranch.BatchProgramPostponed);
         // The time alone would also count an outage of the whole cluster.
-        bool givesUp = program.Attempts >= 10 && node.Clock.Now - program.SelectedAt > GiveUpAfter;
+        bool givesUp = program.Attempts >= 10 && (node.Clock.Now - program.SelectedAt).Duration() > GiveUpAfter;
         return givesUp
             ? Decided(program, JobOutcomeStatus.Failed, $"It did not answer, so the outcome is unknown. {reason}")
             : new BatchDecision(program, Status: null);

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Features.Events;
 using Iridium.Palladium.Code;
 
@@ -76,7 +77,10 @@ internal sealed record ScheduleState(string Function, Timetable Times, DateTimeO
             renamed.Remove(same!);
             DateTimeOffset? missed = own.Where(one => one.Next <= now).Min(one => one.Next);
             ScheduleState? previous = own.FirstOrDefault() ?? same;
-            DateTimeOffset? next = same?.Next ?? missed ?? times.After(now, now);
+            // Only a clock that was ahead has stored a later time. One that is a little behind must repeat nothing.
+            DateTimeOffset soon = now + ClockCorrection.Tolerance;
+            DateTimeOffset? kept = same?.Next > times.After(soon, soon) ? null : same?.Next;
+            DateTimeOffset? next = kept ?? missed ?? times.After(now, now);
             long[] formerNames = previous?.NamesApartFrom(handlers) ?? [];
             after.Add(new(function, times, next, previous?.Unfinished ?? []) { FormerNames = formerNames });
         }

@@ -31,6 +31,23 @@ internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
     {
         (Subscriber? subscriber, ScheduleState[] schedules) = await ReadAsync(transaction, tenant, name, now);
         Write(transaction, tenant, name, subscriber, schedules);
+        // A node without a lease can deploy, and no renewal notes its time.
+        if (schedules.Length > 0)
+            ClockCorrection.Note(transaction);
+    }
+
+    /// <summary>Brings the schedules of all deployments back to a clock that has been set back.</summary>
+    public async Task AlignAllAsync(DateTimeOffset now)
+    {
+        SqlText all = $"SELECT tenant, name FROM iridium_deployment WHERE occurs_at > {now}";
+        var ahead = await database.QueryAsync(all, row => (row.Long("tenant"), row.Text("name"))).ConfigureAwait(false);
+        foreach ((long tenant, string name) in ahead)
+            await database.WriteAsync("sweep", async transaction =>
+            {
+                TenantTable.Lock(transaction, tenant);
+                await AlignAsync(transaction, tenant, name, now);
+                return true;
+            }).ConfigureAwait(false);
     }
 
     /// <summary>Returns a waiting event as it is routed now: an occurrence follows a renamed function.</summary>

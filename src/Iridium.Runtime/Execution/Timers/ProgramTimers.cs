@@ -176,7 +176,7 @@ internal sealed class ProgramTimers(ProgramId id, ProgramClock clock, Schedule s
 
     /// <summary>
     /// Moves a rule to its next occurrence. If the wall clock was set back, the one that has just fired lies ahead, and
-    /// must not run again.
+    /// must not run again. Those before it do run, or a clock that was a month ahead would stop the rule for a month.
     /// </summary>
     /// <param name="previous">When it was due last. An interval counts from there, so that it does not drift.</param>
     /// <returns>When it is due, on the monotonic clock; null if there is none.</returns>
@@ -185,7 +185,8 @@ internal sealed class ProgramTimers(ProgramId id, ProgramClock clock, Schedule s
         if (rule.Interval > 0)
             return previous + (Math.Max(0, clock.Monotonic - previous) / rule.Interval + 1) * rule.Interval;
         var latest = DateTimeOffset.FromUnixTimeSeconds(rule.Occurrence);
-        if (rule.Times.Next(latest > clock.Now ? latest : clock.Now) is not { } next)
+        DateTimeOffset? first = rule.Times.Next(clock.Now);
+        if ((first == latest ? rule.Times.Next(latest) : first) is not { } next)
             return null;
         rule.Occurrence = next.ToUnixTimeSeconds();
         return clock.After(next - clock.Now);

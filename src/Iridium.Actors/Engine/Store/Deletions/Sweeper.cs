@@ -91,6 +91,7 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
         var versions = new VersionPruning(store.Database, now, options.HistoryRetention);
         return
         [
+            new(ClockCorrection.Sweepable, () => store.ClockCorrection.SweepAsync(now, store.Schedules)),
             new(Ended(ended), () => DeleteEndedAsync(ended)),
             new(ImportTable.Sweepable(), new ImportTable(store.Database).SweepAsync),
             new(MessageTable.Sweepable, store.Messages.SweepAsync),

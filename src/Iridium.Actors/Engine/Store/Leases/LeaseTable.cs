@@ -245,6 +245,7 @@ internal sealed class LeaseTable(SqlDatabase database)
         // A node that has lost its lease and continues as a standby gets no new one, which would clear the mark.
         bool isMember = node.Member.Uid != 0;
         DeletionLog.ReadLatest(transaction);
+        ClockCorrection.Note(transaction);
         transaction.Add(
             $"""
             UPDATE iridium_node SET renewed_at = {Db.Now}, uid = NULLIF({node.Member.Uid}, 0),

@@ -16,6 +16,7 @@ CREATE TABLE iridium_store (
     oldest_level BIGINT NOT NULL,           -- The oldest compatibility level that may use the store.
     revision BIGINT NOT NULL,               -- Advances with each change to a tenant's settings or deployments.
     generation BIGINT NOT NULL,             -- Changes when a node finds that the store has gone back in time.
+    clock_at TIMESTAMPTZ,                   -- How far its clock has come. See ClockCorrection.
     link_key BYTEA,                         -- Seals the links of all tenants.
     has_health_handler BOOLEAN NOT NULL DEFAULT FALSE, -- Whether any node has ever had one.
     stopped_recipes TEXT NOT NULL DEFAULT '', -- The cancelled rollouts, in the form of iridium_node.recipes.

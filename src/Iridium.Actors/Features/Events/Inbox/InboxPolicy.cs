@@ -16,7 +16,7 @@ internal static class InboxPolicy
         MaxNoticeSeconds = 3;
 
     /// <summary>Only a store that has gone back in time loses the commit that wakes a blocked event.</summary>
-    private static readonly TimeSpan UnlessWoken = TimeSpan.FromMinutes(10);
+    public static readonly TimeSpan UnlessWoken = TimeSpan.FromMinutes(10);
 
     public static IRequest RequestOf(InboxRow row, Subscriber? subscriber) =>
         row.Kind switch
