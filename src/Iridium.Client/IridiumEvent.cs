@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.Json;
 using Iridium.Palladium;
 
@@ -52,6 +53,20 @@ public sealed record IridiumEvent
     /// that call; otherwise <see langword="null"/>. Code that stores and relays events passes it on unchanged.
     /// </summary>
     public string? Cause { get; init; } = Ambient.Value.Cause;
+
+    /// <summary>
+    /// The W3C <c>traceparent</c> to which the spans of its runs link. <see langword="null"/> means the sampled
+    /// activity in which it is published. A malformed one is ignored, as W3C Trace Context requires.
+    /// </summary>
+    public string? TraceParent { get; init; }
+
+    /// <summary>The W3C <c>traceparent</c> of the current span if it is sampled; otherwise null.</summary>
+    internal static string? CurrentTraceParent =>
+        Activity.Current is { Recorded: true, IdFormat: ActivityIdFormat.W3C } current ? current.Id : null;
+
+    /// <summary>Returns the <c>traceparent</c> that an event keeps; null if it keeps none.</summary>
+    internal static string? KeptTraceParent(string? given) =>
+        given is { Length: 55 } && ActivityContext.TryParse(given, null, out _) ? given : CurrentTraceParent;
 
     /// <summary>Validates an event, and returns its data as JSON; null if that is bytes.</summary>
     /// <exception cref="ArgumentException">An attribute is invalid, or the data cannot be serialized.</exception>

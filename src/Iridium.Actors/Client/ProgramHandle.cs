@@ -571,7 +571,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             Link = Link,
             IdempotencyKey = options?.IdempotencyKey,
             DelayMilliseconds = (long)Math.Ceiling(delay.TotalMilliseconds),
-            TraceParent = Telemetry.TraceParent,
+            TraceParent = IridiumEvent.CurrentTraceParent,
             Depth = IridiumEvent.Ambient.Value.Depth,
         };
     }

@@ -36,6 +36,11 @@ internal sealed record EventBody
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Cause { get; init; }
 
+    /// <inheritdoc cref="IridiumEvent.TraceParent"/>
+    [JsonPropertyName("traceparent")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? TraceParent { get; init; }
+
     /// <summary>Other attributes, such as <c>datacontenttype</c> and extensions. They are ignored.</summary>
     [JsonExtensionData]
     public Dictionary<string, JsonElement>? Others { get; init; }
@@ -53,6 +58,7 @@ internal sealed record EventBody
             Time = published.Time?.ToString("O", CultureInfo.InvariantCulture),
             Depth = published.Depth,
             Cause = published.Cause,
+            TraceParent = IridiumEvent.KeptTraceParent(published.TraceParent),
         };
 
     /// <exception cref="ArgumentException">It is not a CloudEvent.</exception>
@@ -75,6 +81,7 @@ internal sealed record EventBody
             Time = ReadTime(),
             Depth = Depth,
             Cause = Cause,
+            TraceParent = TraceParent,
         };
         return published with { Id = Id ?? published.Id, Source = Source ?? published.Source };
     }

@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
+using Iridium.Palladium.Debugging;
 using Iridium.Runtime.Execution;
 using Iridium.Runtime.Protocol;
 using Iridium.Runtime.Runs;
+using Iridium.Vm.Values;
 
 namespace Iridium.Runtime.Workers;
 
@@ -70,6 +72,17 @@ internal sealed class StepObserver(ProgramRuntime runtime) : IRuntimeObserver
         : result.Type.Length > 0 ? result.Type
         : $"{result.FailureKind}";
 
+    /// <remarks>A task that continues in a later activation no longer has its arguments.</remarks>
+    private static EventAttributes? EventOf(Call call)
+    {
+        if (call.Event is null || call.Arguments.IsEmpty)
+            return null;
+        Value given = CallPreview.PositionalOf(CallPreview.Read(call.Arguments.Memory).Ref).FirstOrDefault();
+        return new(TextOf("id"), TextOf("type"), TextOf("subject"), TextOf("source"));
+
+        string TextOf(string name) => CallPreview.FieldOf(given, name).String ?? "";
+    }
+
     private static (long, long, long, long) KeyOf(Call call) => (call.Sender, call.Number, call.Timer, call.Due);
 
     /// <summary>
@@ -88,7 +101,7 @@ internal sealed class StepObserver(ProgramRuntime runtime) : IRuntimeObserver
         string span = SpanAlias.Create($"{Random.Shared.NextInt64():x}", call.TraceParent);
         _spans.Add(KeyOf(call), span);
         DateTimeOffset now = DateTimeOffset.UtcNow;
-        Note(new StepNotice.SpanStarted(span, call.Function, call.TraceParent, isLinked, call.Timer, now));
+        Note(new StepNotice.SpanStarted(span, call.Function, call.TraceParent, isLinked, call.Timer, now) { Event = EventOf(call) });
         return span;
     }
 }

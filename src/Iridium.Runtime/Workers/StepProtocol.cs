@@ -312,11 +312,18 @@ internal abstract record StepNotice
         bool IsLinked,
         long Timer,
         DateTimeOffset At
-    ) : StepNotice;
+    ) : StepNotice
+    {
+        /// <summary>Null unless it is the start of a handler.</summary>
+        public EventAttributes? Event { get; init; }
+    }
 
     /// <param name="Error">The type of the failure; empty if the call returned.</param>
     public sealed record SpanEnded(string Span, string Error, DateTimeOffset At) : StepNotice;
 }
+
+/// <param name="Subject">Empty if the event has none.</param>
+internal sealed record EventAttributes(string Id, string Type, string Subject, string Source);
 
 /// <summary>
 /// The trace parent that a worker uses for a span, whose real id only the node knows. A timer can outlive the node's

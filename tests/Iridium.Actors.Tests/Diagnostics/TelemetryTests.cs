@@ -107,6 +107,43 @@ public sealed class TelemetryTests
     }
 
     [Fact]
+    public async Task A_handlers_span_names_its_event_and_links_to_its_publication_by_a_client_or_a_script()
+    {
+        var spans = new ConcurrentQueue<Activity>();
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name == "Iridium",
+            Sample = (ref options) =>
+                options.Links?.Any() == true ? ActivitySamplingResult.AllDataAndRecorded : ActivitySamplingResult.None,
+            ActivityStopped = spans.Enqueue,
+        };
+        ActivitySource.AddActivityListener(listener);
+        await using TestNode node = await TestNode.StartAsync(":memory:");
+        await node.DeployAsync(
+            "traced",
+            """
+            from iridium import on, publish
+            @on("booked")
+            async def first(event): publish("greeted")
+            @on("greeted", per="subject")
+            def second(event): pass
+            """
+        );
+
+        using Activity request = new Activity("request") { ActivityTraceFlags = ActivityTraceFlags.Recorded }.Start();
+        await node.Client.PublishAsync(new IridiumEvent("booked") { Id = "e1", Subject = "7", TraceParent = "bad" });
+        await TestNode.Until(() => spans.Count(span => span.DisplayName.StartsWith("run traced.")) == 2);
+
+        Activity first = spans.Single(span => span.DisplayName == "run traced.first");
+        Activity second = spans.Single(span => span.DisplayName == "run traced.second");
+        Assert.Equal(request.SpanId, Assert.Single(first.Links).Context.SpanId);
+        Assert.Equal(first.SpanId, Assert.Single(second.Links).Context.SpanId);
+        string[] names = ["messaging.message.id", "messaging.destination.name", "cloudevents.event_subject"];
+        Assert.Equal(["e1", "booked", "7"], names.Select(first.GetTagItem));
+        Assert.Null(second.GetTagItem("cloudevents.event_subject"));
+    }
+
+    [Fact]
     public async Task A_node_discards_the_names_of_tenants_that_do_not_exist()
     {
         await using TestNode node = await TestNode.StartAsync(":memory:");

@@ -38,6 +38,20 @@ public sealed class OutboxTests
     }
 
     [Fact]
+    public async Task A_handler_links_to_the_trace_in_which_its_event_was_added()
+    {
+        using var links = new Iridium.Tests.EventLinks();
+        await using Shop shop = await Shop.StartAsync();
+        await using ShopDb db = shop.Open();
+
+        using (new System.Diagnostics.Activity("request").SetParentId(links.TraceParent).Start())
+            db.Publish("acme", new Counted(1));
+        await db.SaveChangesAsync();
+
+        Assert.Equal("counted", await links.EventTypeAsync());
+    }
+
+    [Fact]
     public async Task A_batch_that_is_rejected_does_not_keep_using_up_its_tenants_rate()
     {
         await using Shop shop = await Shop.StartAsync();

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using Iridium.Palladium.Errors;
 
 namespace Iridium.Actors.Engine.Diagnostics;
 
@@ -145,10 +146,6 @@ internal static class Telemetry
             "The memory that active programs have reserved."
         );
 
-    /// <summary>The W3C <c>traceparent</c> of the current span if it is sampled; otherwise null.</summary>
-    public static string? TraceParent =>
-        Activity.Current is { Recorded: true, IdFormat: ActivityIdFormat.W3C } current ? current.Id : null;
-
     public static bool IsTracing => Source.HasListeners();
 
     /// <summary>Starts the span of a client's call or send, as a child of the current one.</summary>
@@ -179,6 +176,24 @@ internal static class Telemetry
             span.Dispose();
         Activity.Current = null;
         return span is { Recorded: true } ? Describe(span, program, function)!.SetTag("iridium.node", node) : null;
+    }
+
+    /// <summary>Names a run's event by OpenTelemetry's conventions for messaging and for CloudEvents.</summary>
+    public static void DescribeEvent(Activity span, EventAttributes handled)
+    {
+        span.SetTag("messaging.system", "iridium").SetTag("messaging.operation.type", "process");
+        span.SetTag("messaging.operation.name", span.OperationName);
+        Set(handled.Id, "messaging.message.id", "cloudevents.event_id");
+        Set(handled.Type, "messaging.destination.name", "cloudevents.event_type");
+        Set(handled.Subject, "messaging.message.conversation_id", "cloudevents.event_subject");
+        Set(handled.Source, "cloudevents.event_source");
+
+        // An untrusted worker has sent the value.
+        void Set(string value, params ReadOnlySpan<string> names)
+        {
+            foreach (string name in names)
+                span.SetTag(name, value is "" ? null : Excerpt.Of(value, 2 * Names.MaxBytes));
+        }
     }
 
     public static void Fail(Activity? span, string type) =>

@@ -74,6 +74,7 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
             Source = published.Source,
             Subject = published.Subject ?? "",
             Depth = published.Depth,
+            TraceParent = IridiumEvent.KeptTraceParent(published.TraceParent) ?? "",
             // A host function can publish to another tenant, which may have a deployment of the same name.
             Cause = published.Cause?.Split('/', 2) is [var owner, var call] && owner == tenant ? call.AsStored() : "",
         };

@@ -21,7 +21,10 @@ internal sealed record ReceivedRequest(
     public const int MaxFields = 1024;
 
     public StoredEvent ToEvent(string webhook, string id, DateTimeOffset now) =>
-        WebhookEvent.Of(webhook, id, ValueReader.For(PythonJson.Default).Read(HostHeap.Create(), this), now);
+        new(WebhookEvent.Of(webhook, id, ValueReader.For(PythonJson.Default).Read(HostHeap.Create(), this), now))
+        {
+            TraceParent = IridiumEvent.CurrentTraceParent ?? "",
+        };
 
     /// <returns>Null if it is missing or empty.</returns>
     public string? Header(string? name) =>

@@ -176,6 +176,7 @@ internal sealed class CloudEventReader(ApiRequest request)
             Time = ReadHeader("ce-time"),
             Depth = depth,
             Cause = ReadHeader("ce-iridiumcause"),
+            TraceParent = ReadHeader("ce-traceparent"),
         };
         return attributes.ToEvent();
     }

@@ -128,6 +128,7 @@ internal sealed partial class StoredEvent
         {
             IdempotencyKey = route.IdempotencyKey,
             Cause = Guid.ParseExact(route.Key, "N"),
+            TraceParent = TraceParent is "" ? null : TraceParent,
             Depth = Math.Clamp(Depth, 0, MaxDepth) + 1,
             Event = mark with { Refusal = Depth < MaxDepth ? null : DescribeLoop(route) },
         };

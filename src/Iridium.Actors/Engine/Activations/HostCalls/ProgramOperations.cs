@@ -183,6 +183,8 @@ internal sealed class ProgramOperations(
         if (request.Data.Length > limits.MaxPayloadBytes)
             throw new ArgumentException($"The event's data is larger than {limits.MaxPayloadBytes:N0} bytes.");
         var published = StoredEvent.Of(request, Id.Name, call.Cause, Math.Max(0, call.Depth), clock.Now);
+        if (call.TraceParent.Length > 0)
+            published.TraceParent = IridiumEvent.KeptTraceParent(call.TraceParent) ?? "";
         await events.PublishAsync(Id.Tenant, published).ConfigureAwait(false);
         return HostResultData.OfObject(published.Id);
     }

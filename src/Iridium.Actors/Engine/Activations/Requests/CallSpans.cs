@@ -44,6 +44,8 @@ internal sealed class CallSpans(ProgramId program, string node) : IDisposable
         span.SetStartTime(started.At.UtcDateTime);
         if (started.Timer != 0)
             span.SetTag("iridium.timer", started.Timer);
+        if (started.Event is { } handled)
+            Telemetry.DescribeEvent(span, handled);
         _running.Add(started.Span, span);
     }
 

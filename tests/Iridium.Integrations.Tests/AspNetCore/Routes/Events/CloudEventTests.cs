@@ -27,6 +27,24 @@ public sealed class CloudEventTests(TestApplication app) : IClassFixture<TestApp
 
     private IridiumClient Client => app.Client.ForTenant(_tenant);
 
+    [Theory, InlineData(ContentMode.Binary), InlineData(ContentMode.Structured)]
+    public async Task A_handler_links_to_the_traceparent_of_its_event(ContentMode mode)
+    {
+        using var links = new Iridium.Tests.EventLinks();
+        await Client.DeployAsync("inbox", new ProgramSource(Source, "inbox.py"));
+        var traced = new CloudEvent
+        {
+            Type = "traced",
+            Id = "e1",
+            Source = new Uri("urn:shop"),
+            ["traceparent"] = links.TraceParent,
+        };
+
+        (await PostAsync(traced.ToHttpContent(mode, Formatter))).Is(202);
+
+        Assert.Equal("traced", await links.EventTypeAsync());
+    }
+
     [Theory, InlineData(ContentMode.Binary), InlineData(ContentMode.Structured), InlineData(null)]
     public async Task The_events_of_the_official_SDK_arrive_alike_in_each_mode(ContentMode? mode)
     {
