@@ -22,13 +22,14 @@ internal static class EventNames
     public const string SystemPrefix = "iridium.";
 
     public const string Failing = "iridium.deployment.failing",
+        Stalled = "iridium.deployment.stalled",
         Recovered = "iridium.deployment.recovered",
         NearlyFull = "iridium.tenant.nearly_full";
 
     /// <summary>The key of an instance that handles one event starts with this, and no subject does.</summary>
     public const string OwnKeyPrefix = "iridium.event-";
 
-    public static IReadOnlyList<string> HealthTypes { get; } = [Failing, Recovered, NearlyFull];
+    public static IReadOnlyList<string> HealthTypes { get; } = [Failing, Stalled, Recovered, NearlyFull];
 
     public static bool IsSystem(string type) => type.StartsWith(SystemPrefix, StringComparison.Ordinal);
 

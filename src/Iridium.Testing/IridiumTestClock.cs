@@ -154,6 +154,8 @@ public sealed class IridiumTestClock
             .ConfigureAwait(false);
         IReadOnlyList<ProgramId> stalled = await store.Catalog.ListStalledAsync(null, MaxWaking).ConfigureAwait(false);
         ProgramId[] due = [.. stalled, .. programs.TakeWhile(one => one.WakeAt <= UtcNow).Select(one => one.Id)];
+        if (due.Length == 0 && await store.Stalls.SweepAsync(UtcNow).ConfigureAwait(false))
+            return (UtcNow, "Deployments keep stalling and recovering.");
         if (due.Length == 0)
         {
             DateTimeOffset timer = programs.Count > 0 ? programs[0].WakeAt : DateTimeOffset.MaxValue;

@@ -13,7 +13,13 @@ public sealed record HealthEvent
     /// </summary>
     public const string Failing = EventNames.Failing;
 
-    /// <summary>A deployment has no open failure left. The data has <c>deployment</c>.</summary>
+    /// <summary>
+    /// A deployment's oldest queued run has waited for 15 minutes, or a schedule has been skipped three times in a row.
+    /// The data has <c>deployment</c> and <c>reason</c>.
+    /// </summary>
+    public const string Stalled = EventNames.Stalled;
+
+    /// <summary>A deployment has no open failure left, and is not stalled. The data has <c>deployment</c>.</summary>
     public const string Recovered = EventNames.Recovered;
 
     /// <summary>
@@ -25,7 +31,7 @@ public sealed record HealthEvent
     /// <summary>Its id in the tenant's log, by which a handler can recognize a repetition.</summary>
     public required string Id { get; init; }
 
-    /// <summary><see cref="Failing"/>, <see cref="Recovered"/> or <see cref="NearlyFull"/>.</summary>
+    /// <summary>One of the constants of this type, such as <see cref="Failing"/>.</summary>
     public required string Type { get; init; }
 
     /// <summary>The name of the tenant.</summary>

@@ -25,6 +25,9 @@ internal static class HealthEvents
             }
         );
 
+    public static StoredEvent Stalled(string deployment, string reason) =>
+        Create(EventNames.Stalled, deployment, depth: 0, new() { ["deployment"] = deployment, ["reason"] = reason });
+
     /// <param name="depth">That of the failure which has been closed.</param>
     public static StoredEvent Recovered(string deployment, int depth) =>
         Create(EventNames.Recovered, deployment, depth, new() { ["deployment"] = deployment });
@@ -40,7 +43,7 @@ internal static class HealthEvents
     /// <summary>Returns whether an event is kept from a deployment that subscribes to its type.</summary>
     /// <remarks>Other loops end with a failure. Here, that failure would cause the next event.</remarks>
     public static bool Skips(StoredEvent published, string deployment) =>
-        published.Type is EventNames.Failing or EventNames.Recovered
+        published.Type is EventNames.Failing or EventNames.Stalled or EventNames.Recovered
         && (published.Subject == deployment || published.Depth >= StoredEvent.MaxDepth);
 
     private static StoredEvent Create(string type, string subject, int depth, JsonObject data) =>

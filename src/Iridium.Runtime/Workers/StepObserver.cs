@@ -101,7 +101,12 @@ internal sealed class StepObserver(ProgramRuntime runtime) : IRuntimeObserver
         string span = SpanAlias.Create($"{Random.Shared.NextInt64():x}", call.TraceParent);
         _spans.Add(KeyOf(call), span);
         DateTimeOffset now = DateTimeOffset.UtcNow;
-        Note(new StepNotice.SpanStarted(span, call.Function, call.TraceParent, isLinked, call.Timer, now) { Event = EventOf(call) });
+        Note(
+            new StepNotice.SpanStarted(span, call.Function, call.TraceParent, isLinked, call.Timer, now)
+            {
+                Event = EventOf(call),
+            }
+        );
         return span;
     }
 }

@@ -131,7 +131,14 @@ public sealed class TelemetryTests
         );
 
         using Activity request = new Activity("request") { ActivityTraceFlags = ActivityTraceFlags.Recorded }.Start();
-        await node.Client.PublishAsync(new IridiumEvent("booked") { Id = "e1", Subject = "7", TraceParent = "bad" });
+        await node.Client.PublishAsync(
+            new IridiumEvent("booked")
+            {
+                Id = "e1",
+                Subject = "7",
+                TraceParent = "bad",
+            }
+        );
         await TestNode.Until(() => spans.Count(span => span.DisplayName.StartsWith("run traced.")) == 2);
 
         Activity first = spans.Single(span => span.DisplayName == "run traced.first");

@@ -47,7 +47,9 @@ public sealed class ClockCorrectionTests : EventTest
         await app.Call("begin");
 
         await CorrectAsync();
-        await Until(app, described => described.NextWakeUp > Now && described.NextWakeUp <= Now.AddHours(1));
+        await Until(Client.GetProgram("app"), described =>
+            described.NextWakeUp > Now && described.NextWakeUp <= Now.AddHours(1)
+        );
         // What the program has learned of the step must outlast its activation.
         await StartNodeAsync(faults: null, _right);
 

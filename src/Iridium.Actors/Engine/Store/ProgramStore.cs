@@ -116,6 +116,8 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
 
     public HealthSweep Health => new(this, _logger);
 
+    public StallSweep Stalls => field ??= new(this);
+
     public ClockCorrection ClockCorrection => new(database, _logger);
 
     public UsageSamples Usage { get; } = new(database);

@@ -48,7 +48,10 @@ internal static class StoreSettings
     /// <exception cref="StoreUnavailableException">A node cannot use the database.</exception>
     public static async Task RequireAsync(SqlDatabase database)
     {
-        if (await database.InspectAsync(read => FindProblemAsync(read, database.Location)).ConfigureAwait(false) is { } problem)
+        if (
+            await database.InspectAsync(read => FindProblemAsync(read, database.Location)).ConfigureAwait(false) is
+            { } problem
+        )
             throw new StoreUnavailableException(problem);
     }
 }

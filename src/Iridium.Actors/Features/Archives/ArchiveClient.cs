@@ -61,7 +61,8 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
 
     public async Task<long> ResumeAsync(CancellationToken cancellationToken)
     {
-        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (var node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        await store.Pauses.RestartWaitsAsync(tenant, node.Clock.Now).ConfigureAwait(false);
         long? resumed = await context
             .Audit.RecordAsync(
                 tenant,

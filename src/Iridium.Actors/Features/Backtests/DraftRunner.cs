@@ -148,6 +148,7 @@ internal sealed class DraftRunner(
         return type switch
         {
             EventNames.Failing => HealthEvents.Failing(other, Sample, "ValueError", new($"{other}.py", 1), depth: 0),
+            EventNames.Stalled => HealthEvents.Stalled(other, "sync() is still handling the previous event"),
             EventNames.Recovered => HealthEvents.Recovered(other, depth: 0),
             EventNames.NearlyFull => HealthEvents.NearlyFull(storedBytes: 900_000_000, maxStoredBytes: 1_000_000_000),
             _ => null,

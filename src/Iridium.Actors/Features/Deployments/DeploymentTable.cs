@@ -65,6 +65,13 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
             SqlText insert = $"{Insert(tenant, deployment)} WHERE {followsLatest}";
             if (await transaction.ExecuteAsync(insert) == 0)
                 return false;
+            transaction.Add(
+                $"""
+                UPDATE iridium_deployment
+                SET (stall, waits_since) = (SELECT stall, waits_since {versions} AND version = {version - 1})
+                WHERE tenant = {tenant} AND name = {name} AND version = {version}
+                """
+            );
             RecipeTable.ForgetEarlierOffers(transaction, tenant, name);
             await ScheduleTable.AlignAsync(transaction, tenant, name, deployment.DeployedAt);
             await new Redeliveries(database).CatchUpAsync(transaction, tenant, deployment);

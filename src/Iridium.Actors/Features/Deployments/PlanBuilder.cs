@@ -1,5 +1,6 @@
 using System.Globalization;
 using Iridium.Actors.Features.Batches;
+using Iridium.Actors.Features.Schedules;
 using Iridium.Palladium;
 using Iridium.Palladium.Code;
 using Iridium.Runtime.Deployments;
@@ -46,6 +47,9 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
 
     /// <inheritdoc cref="DeploymentPlan.WaitingEvents"/>
     public long WaitingEvents { get; set; }
+
+    /// <inheritdoc cref="ScheduleTable.ListBlockedAsync"/>
+    public List<(Handler Schedule, UnfinishedOccurrence Run)> BlockedSchedules { get; set; } = [];
 
     public void Add(StartTried tried)
     {
@@ -246,6 +250,12 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
                 );
         }
         warnings.AddRange(DescribeReplacedHandlers());
+        foreach ((Handler schedule, UnfinishedOccurrence blocking) in BlockedSchedules)
+            warnings.Add(
+                $"the waiting run {blocking.Run} blocks the schedule of {schedule.Function}(), whose occurrences are "
+                    + $"{(schedule.Kind == HandlerKind.Serial ? "queued" : "skipped")} until it ends; this deploy does "
+                    + $"not end it, but `iridium terminate {blocking.Program}` does"
+            );
         if (_hasTriedReplay && _replayed == 0 && !candidate.HasHandlers)
             warnings.Add(
                 "no call could be replayed, so changed results do not show here; the replay needs calls since "

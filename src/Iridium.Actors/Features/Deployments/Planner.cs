@@ -96,9 +96,15 @@ internal sealed class Planner(
             await _copies.RecordUsageAsync().ConfigureAwait(false);
         }
         if (candidate.Previous is not null)
+        {
             plan.WaitingEvents = await new IridiumEvents(tenant, context)
                 .CountWaitingAsync(new EventQuery { Deployment = Name }, cancellationToken)
                 .ConfigureAwait(false);
+            var next = new Subscriber(Name, candidate.Template.Version, candidate.Template.ParsedHandlers);
+            plan.BlockedSchedules = await store
+                .Schedules.ListBlockedAsync(tenant, next, node.Clock.Now)
+                .ConfigureAwait(false);
+        }
         // Each run would only repeat the failure of the top-level code.
         return plan.StartFailure is null ? await AddBacktestAsync(plan.Build()).ConfigureAwait(false) : plan.Build();
     }

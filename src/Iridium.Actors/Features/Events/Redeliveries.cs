@@ -176,6 +176,10 @@ internal sealed class Redeliveries(SqlDatabase database)
     private static SqlStatement Insert(SqlTransaction transaction, JobRecord job, RedeliveryScope scope)
     {
         JobTable.Insert(transaction, job);
+        // A redelivered run can keep the time of its event, and has not waited since then.
+        transaction.Add(
+            PauseTable.RestartWaits(TenantTable.IdOf(scope.Tenant), scope.Deployment, job.Description.CreatedAt)
+        );
         byte[] definition = JsonSerializer.SerializeToUtf8Bytes(scope);
         return transaction.Add($"UPDATE iridium_job SET definition = {definition} WHERE id = {job.Id}");
     }

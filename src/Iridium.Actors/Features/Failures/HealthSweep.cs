@@ -160,8 +160,20 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
         (bool hasChanged, StoredEvent? published) = work.Number is { } group
             ? await AdvanceAsync(transaction, tenant, group)
             : await WarnAsync(transaction, tenant, now);
-        if (published is null)
-            return hasChanged;
+        if (published is not null)
+            await PublishAsync(transaction, tenant, name, published, now);
+        return hasChanged;
+    }
+
+    /// <summary>Logs an event, and queues it for the application. The transaction holds the tenant's lock.</summary>
+    public async ValueTask PublishAsync(
+        SqlTransaction transaction,
+        long tenant,
+        string name,
+        StoredEvent published,
+        DateTimeOffset now
+    )
+    {
         // An id that could be guessed could be taken early, which would suppress the event.
         published.Id = Convert.ToHexStringLower(store.Database.Environment.NewSecret(16));
         published.At = now;
@@ -173,7 +185,6 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
         if (dropped.Changes > 0)
             logger.HealthEventMissed(name, "the application, because too many wait. Check its event handler.");
         store.Database.Storage.Add(name, storedBytes: 0, EventLog.RowBytes + published.CalculateSize());
-        return true;
     }
 
     private async ValueTask<(bool, StoredEvent?)> WarnAsync(SqlTransaction transaction, long tenant, DateTimeOffset now)
@@ -231,13 +242,7 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
         if (await transaction.FindAsync<bool>(ungrouped))
             return (false, null);
         Set($"health = 'closed', open_instance = NULL, open_ordinal = NULL, open_event = NULL, depth = NULL");
-        bool isFailing = await transaction.FindAsync<bool>(
-            $"""
-            SELECT 1 FROM iridium_failure
-            WHERE tenant = {tenant} AND deployment = {group.Deployment} AND health <> 'closed' LIMIT 1
-            """
-        );
-        return (true, isFailing ? null : HealthEvents.Recovered(group.Deployment, (int)group.Depth));
+        return (true, await StallSweep.FindRecoveryAsync(transaction, tenant, group.Deployment, (int)group.Depth));
 
         void Set(SqlText columns) => transaction.Add($"UPDATE iridium_failure SET {columns} WHERE {isGroup}");
     }

@@ -91,6 +91,7 @@ internal sealed class DeploymentStates(SqlDatabase database)
                 return true;
             if (state == DeploymentState.Active)
                 PauseTable.Unpark(transaction, $"{tenant}", seen.Name);
+            transaction.Add(PauseTable.RestartWaits($"{tenant}", seen.Name, now));
             // This waits for the creations in flight, so that their programs are found and ended.
             if (state == DeploymentState.Disabled)
                 TenantTable.ExcludeCreations(transaction, tenant);

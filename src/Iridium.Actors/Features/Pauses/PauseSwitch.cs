@@ -12,6 +12,8 @@ internal sealed class PauseSwitch(string tenant, ClientContext context, NodeServ
 
     public async Task SetSuspendedAsync(bool isSuspended, CancellationToken cancellationToken)
     {
+        if (!isSuspended)
+            await store.Pauses.RestartWaitsAsync(tenant, node.Clock.Now).ConfigureAwait(false);
         await store.Tenants.UpdateAsync(tenant, new TenantChange { IsSuspended = isSuspended }).ConfigureAwait(false);
         // A node without a lease confirms nothing, but can have unnamed scripts.
         await context.BroadcastAsync(tenant, new RefreshTenant(), CancellationToken.None).ConfigureAwait(false);

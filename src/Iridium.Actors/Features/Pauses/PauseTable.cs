@@ -85,6 +85,21 @@ internal sealed class PauseTable(SqlDatabase database)
             """
         );
 
+    /// <summary>Returns the statement that keeps the time until now from counting toward a stall.</summary>
+    /// <param name="deployment">Null for all of the tenant.</param>
+    public static SqlText RestartWaits(SqlText tenant, string? deployment, DateTimeOffset now) =>
+        $"""
+            UPDATE iridium_deployment SET waits_since = {now}
+            WHERE tenant = {tenant} {SqlText.If(deployment is not null, $"AND name = {deployment}")}
+            """;
+
+    /// <summary>Precedes the end of a tenant's pause, so that no sweep sees one without the other.</summary>
+    public Task RestartWaitsAsync(string tenant, DateTimeOffset now) =>
+        database.ExecuteAsync(
+            "resume",
+            $"{RestartWaits(TenantTable.RowOf(tenant), null, now)} AND {HasAny(TenantTable.RowOf(tenant))}"
+        );
+
     /// <summary>Ends a tenant's publications, creations and placements. Its programs must be fenced next.</summary>
     /// <returns>The id of its move, which can be an earlier one; null if there is no such tenant.</returns>
     public Task<long?> BeginMoveAsync(string tenant) =>

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Features.Events;
 using Iridium.Palladium.Code;
@@ -15,6 +16,8 @@ internal sealed record ScheduleState(string Function, Timetable Times, DateTimeO
     /// <summary>More than the text of <see cref="Handler.Max"/> schedules can take.</summary>
     public const int MaxLength = 512 << 10;
 
+    private const int StallingSkips = 3;
+
     private const int MaxFormerNames = 8;
 
     private static readonly JsonSerializerOptions Json = new()
@@ -25,6 +28,12 @@ internal sealed record ScheduleState(string Function, Timetable Times, DateTimeO
 
     /// <summary>The hashes of its function's latest former names, which its logged occurrences still have.</summary>
     public long[] FormerNames { get; init; } = [];
+
+    /// <summary>How many of its latest occurrences in a row have been skipped.</summary>
+    public int Skips { get; init; }
+
+    [JsonIgnore]
+    public bool IsStalled => Skips >= StallingSkips;
 
     /// <summary>Returns the present name of a scheduled function; null if it is gone, or that is ambiguous.</summary>
     public static string? FindName(ScheduleState[] schedules, string function)
@@ -82,7 +91,13 @@ internal sealed record ScheduleState(string Function, Timetable Times, DateTimeO
             DateTimeOffset? kept = same?.Next > times.After(soon, soon) ? null : same?.Next;
             DateTimeOffset? next = kept ?? missed ?? times.After(now, now);
             long[] formerNames = previous?.NamesApartFrom(handlers) ?? [];
-            after.Add(new(function, times, next, previous?.Unfinished ?? []) { FormerNames = formerNames });
+            after.Add(
+                new(function, times, next, previous?.Unfinished ?? [])
+                {
+                    FormerNames = formerNames,
+                    Skips = previous?.Skips ?? 0,
+                }
+            );
         }
         return [.. after];
     }

@@ -4,11 +4,16 @@ using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Events;
 using Iridium.Actors.Features.Pauses;
 using Iridium.Actors.Features.Runs;
+using Iridium.Palladium.Code;
 
 namespace Iridium.Actors.Features.Schedules;
 
 /// <summary>A deployment that may run, and when its schedules next occur.</summary>
 internal sealed record ScheduledDeployment(long TenantId, string Tenant, string Name, DateTimeOffset OccursAt);
+
+/// <summary>The run of an occurrence that has not ended.</summary>
+/// <param name="IdHash">That of its event.</param>
+internal sealed record UnfinishedOccurrence(long IdHash, long Run, string Program, bool IsWaiting);
 
 /// <summary>Turns the occurrences of deployments' schedules into events.</summary>
 /// <remarks>
@@ -42,12 +47,14 @@ internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
         SqlText all = $"SELECT tenant, name FROM iridium_deployment WHERE occurs_at > {now}";
         var ahead = await database.QueryAsync(all, row => (row.Long("tenant"), row.Text("name"))).ConfigureAwait(false);
         foreach ((long tenant, string name) in ahead)
-            await database.WriteAsync("sweep", async transaction =>
-            {
-                TenantTable.Lock(transaction, tenant);
-                await AlignAsync(transaction, tenant, name, now);
-                return true;
-            }).ConfigureAwait(false);
+            await database
+                .WriteAsync("sweep", async transaction =>
+                {
+                    TenantTable.Lock(transaction, tenant);
+                    await AlignAsync(transaction, tenant, name, now);
+                    return true;
+                })
+                .ConfigureAwait(false);
     }
 
     /// <summary>Returns a waiting event as it is routed now: an occurrence follows a renamed function.</summary>
@@ -61,6 +68,49 @@ internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
         ScheduleState[] schedules = waiting.IsOccurrence ? await ReadStoredAsync(transaction, $"{tenant}", name) : [];
         return ScheduleState.Readdress(schedules, name, waiting);
     }
+
+    /// <summary>Reads the runs that can keep the next occurrence of a schedule from running.</summary>
+    public static SqlQuery<UnfinishedOccurrence> ReadUnfinished(
+        SqlTransaction transaction,
+        SqlText tenant,
+        string name,
+        ScheduleState schedule
+    ) =>
+        transaction.Add<UnfinishedOccurrence>(
+            $"""
+            SELECT e.id_hash, r.number AS run, r.program, r.status = 'waiting' AS is_waiting
+            FROM iridium_event e CROSS JOIN iridium_run r
+            WHERE e.tenant = {tenant} AND e.id_hash IN {schedule.Unfinished} AND r.tenant = e.tenant
+                AND r.number = (SELECT u.number FROM iridium_run u {Db.Index("iridium_run_event")}
+                    WHERE u.tenant = e.tenant AND u.event = e.number AND u.ended_at IS NULL AND u.handler IS NOT NULL
+                        AND {Db.Unindexed("u.deployment")} = {name} LIMIT 1)
+            """
+        );
+
+    /// <summary>Returns a waiting run for each schedule of a new version that it would keep from running.</summary>
+    public Task<List<(Handler Schedule, UnfinishedOccurrence Run)>> ListBlockedAsync(
+        string tenant,
+        Subscriber next,
+        DateTimeOffset now
+    ) =>
+        database.ReadAsync(async transaction =>
+        {
+            SqlText owner = TenantTable.IdOf(tenant);
+            ScheduleState[] stored = await ReadStoredAsync(transaction, owner, next.Deployment);
+            List<(Handler, UnfinishedOccurrence)> blocked = [];
+            foreach (
+                ScheduleState one in ScheduleState.Align(stored, next.Schedules, now).DistinctBy(one => one.Function)
+            )
+            {
+                Handler handler = next.Schedules.First(other => other.Function == one.Function);
+                List<UnfinishedOccurrence> runs = ReadUnfinished(transaction, owner, next.Deployment, one).Rows;
+                await transaction.FlushAsync();
+                bool isBlocked = runs.Count >= handler.MaxUnfinished || handler.Kind == HandlerKind.Serial;
+                if (isBlocked && runs.Find(run => run.IsWaiting) is { } waiting)
+                    blocked.Add((handler, waiting));
+            }
+            return blocked;
+        });
 
     public Task<ScheduleState[]> ListAsync(string tenant, string name) =>
         database.ReadAsync(transaction => ReadStoredAsync(transaction, TenantTable.IdOf(tenant), name));
@@ -116,13 +166,16 @@ internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
             foreach (IGrouping<string, ScheduleState> ofFunction in before.GroupBy(one => one.Function))
             {
                 ScheduleState first = ofFunction.MinBy(one => one.Next)!;
-                long[] unfinished = first.Unfinished;
+                (long[] unfinished, int skips) = (first.Unfinished, first.Skips);
                 if (first.Next <= now)
                 {
                     (string? target, unfinished) = await PublishAsync(transaction, tenant, subscriber!, first, now);
                     targets.Add(target);
+                    skips = target is null ? skips + 1 : 0;
                 }
-                after.AddRange(ofFunction.Select(one => one.Advance(now) with { Unfinished = unfinished }));
+                after.AddRange(
+                    ofFunction.Select(one => one.Advance(now) with { Unfinished = unfinished, Skips = skips })
+                );
             }
             Write(transaction, tenant, name, subscriber, [.. after]);
             return targets;
@@ -172,7 +225,10 @@ internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
             UPDATE iridium_deployment AS d
             SET schedules = CASE WHEN {isLatest} THEN {ScheduleState.Format(schedules)} END,
                 occurs_at = CASE WHEN {isLatest} AND {DeploymentStates.Of($"d.tenant", $"d.name")} IS NULL
-                    THEN {schedules.Min(one => one.Next)} END
+                    THEN {schedules.Min(one => one.Next)} END,
+                stall = COALESCE(stall, CASE WHEN {isLatest} AND {schedules.Any(one =>
+                one.IsStalled
+            )} THEN 'suspected' END)
             WHERE tenant = {tenant} AND name = {name} AND (schedules IS NOT NULL OR {isLatest})
             """
         );
@@ -189,29 +245,21 @@ internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
         var occurrence = StoredEvent.OfOccurrence(subscriber.Deployment, schedule.Function, schedule.Next!.Value);
         var identity = EventIdentity.Of(occurrence);
         var routed = new RoutedEvent(tenant, EventLog.NumberOf(tenant, identity), occurrence, now);
-        SqlQuery<long> unfinished = transaction.Add<long>(
-            $"""
-            SELECT e.id_hash FROM iridium_event e WHERE e.tenant = {Db.Hidden(
-                tenant
-            )} AND e.id_hash IN {schedule.Unfinished}
-                AND (SELECT 1 FROM iridium_run r {Db.Index("iridium_run_event")}
-                    WHERE r.tenant = e.tenant AND r.event = e.number AND r.ended_at IS NULL
-                        AND {Db.Unindexed("r.deployment")} = {subscriber.Deployment} LIMIT 1) IS NOT NULL
-            """
-        );
+        IEnumerable<long> unfinished = ReadUnfinished(transaction, Db.Hidden(tenant), subscriber.Deployment, schedule)
+            .Rows.Select(one => one.IdHash);
         // A node whose clock is behind can start a schedule anew before an occurrence that has been published.
         if (await transaction.FindAsync<long?>($"SELECT {routed.Number}") is not null)
-            return (null, [.. unfinished.Rows]);
+            return (null, [.. unfinished]);
         log.Insert(transaction, tenant, identity, occurrence, occurrence.ToByteArray(), now);
         EventRoute route = subscriber.Route(occurrence, database.Environment.NewAscendingId()).Single();
-        if (unfinished.Count < subscriber.Schedules.First(one => one.Function == route.Function).MaxUnfinished)
+        if (unfinished.Count() < subscriber.Schedules.First(one => one.Function == route.Function).MaxUnfinished)
         {
             EventRouter.Add(transaction, routed, route, subscriber.Routing);
-            return (route.Target, [.. unfinished.Rows, identity.IdHash]);
+            return (route.Target, [.. unfinished, identity.IdHash]);
         }
         SqlText isRun = RunTable.Queue(transaction, routed, route);
         long run = await transaction.FindAsync<long>($"SELECT number FROM iridium_run WHERE {isRun}");
         RunTable.EndQueued(transaction, tenant, [run], RunStatus.Skipped, RunTable.Overlapped);
-        return (null, [.. unfinished.Rows]);
+        return (null, [.. unfinished]);
     }
 }

@@ -99,7 +99,8 @@ internal sealed record AutomationView(
         {
             { EventType: "*" } => $"On every event",
             { EventType: EventNames.Failing } => $"When an automation starts to fail",
-            { EventType: EventNames.Recovered } => $"When an automation has no failed runs left",
+            { EventType: EventNames.Stalled } => $"When an automation is stuck",
+            { EventType: EventNames.Recovered } => $"When an automation works again",
             { EventType: EventNames.NearlyFull } => $"When your storage is nearly full",
             { EventType: { } type } => $"On {RunView.TypeOf(type)}",
             { Every: { } interval } => $"Every {Duration(interval)}",

@@ -39,7 +39,8 @@ internal static class RunView
         {
             EventNames.ScheduleType => $"Schedule {about}",
             EventNames.Failing => $"{about} started to fail",
-            EventNames.Recovered => $"{about} has no failed runs left",
+            EventNames.Stalled => $"{about} is stuck",
+            EventNames.Recovered => $"{about} works again",
             EventNames.NearlyFull => $"Storage nearly full",
             _ => $"{TypeOf(type)} {about}",
         };

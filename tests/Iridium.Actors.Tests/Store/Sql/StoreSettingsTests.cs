@@ -52,7 +52,9 @@ public sealed class StoreSettingsTests : StoreTest
         await using TestNode node = await TestNode.StartAsync(With("default_transaction_isolation=serializable"));
         await node.DeployAsync("counter", Sources.Counter);
 
-        await Task.WhenAll(Enumerable.Range(0, 20).Select(key => node.Client.GetProgram("counter", $"{key}").Call("add", 1)));
+        await Task.WhenAll(
+            Enumerable.Range(0, 20).Select(key => node.Client.GetProgram("counter", $"{key}").Call("add", 1))
+        );
     }
 
     private static async Task AssertRefusedAsync(string location, string setting)

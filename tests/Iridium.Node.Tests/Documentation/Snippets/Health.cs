@@ -66,6 +66,7 @@ public sealed class Health
                     health.Type switch
                     {
                         HealthEvent.Failing => mailer.SendAsync(health.Tenant, $"{health.Deployment} has failed."),
+                        HealthEvent.Stalled => mailer.SendAsync(health.Tenant, $"{health.Deployment} is stuck."),
                         HealthEvent.Recovered => mailer.SendAsync(health.Tenant, $"{health.Deployment} works again."),
                         HealthEvent.NearlyFull => mailer.SendAsync(health.Tenant, "Your storage is nearly full."),
                         _ => Task.CompletedTask,

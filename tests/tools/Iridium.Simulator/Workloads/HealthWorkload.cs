@@ -3,8 +3,9 @@ using Iridium.Simulator.World;
 namespace Iridium.Simulator.Workloads;
 
 /// <summary>
-/// Programs fail in one group, and an operator dismisses their failures. The log must alternate between failing and
-/// recovered, and end with the truth. The application's handler, which can throw, must get all of it in order.
+/// Programs fail in one group, and an operator dismisses their failures. A schedule is blocked by its own runs. For
+/// each deployment, the log must alternate between the trouble and the recovery, and end with the truth. The
+/// application's handler, which can throw, must get all of it in order.
 /// </summary>
 internal sealed class HealthWorkload(Simulation world, Clients clients) : Workload(world, clients)
 {
@@ -24,9 +25,11 @@ internal sealed class HealthWorkload(Simulation world, Clients clients) : Worklo
         def is_done(): return pending == 0
         """;
 
-    private const string Balance = $"""
-        SELECT COALESCE(SUM(CASE WHEN type = '{HealthEvent.Failing}' THEN 1 ELSE -1 END), 0)
-        FROM iridium_event WHERE subject = 'patient'
+    private const string Rounds = """
+        import asyncio
+        from iridium import on
+        @on(every=2)
+        async def visit(event): await asyncio.sleep(15)
         """;
 
     private static readonly ProgramId[] Patients =
@@ -38,6 +41,7 @@ internal sealed class HealthWorkload(Simulation world, Clients clients) : Worklo
     public override async Task SetUpAsync()
     {
         await Clients.DeployAsync(Tenant, "patient", Source);
+        await Clients.DeployAsync(Tenant, "rounds", Rounds);
         await World.UntilAsync("the handler is known", () =>
             World.Store.Read("SELECT has_health_handler FROM iridium_store") == 1
         );
@@ -54,19 +58,41 @@ internal sealed class HealthWorkload(Simulation world, Clients clients) : Worklo
     public override async Task CheckAsync()
     {
         await Clients.CallOnceAsync<object?>(Patients[0], "arm");
-        await World.UntilAsync("'patient' is reported as failing", () => World.Store.Read(Balance) == 1);
+        await World.UntilAsync("'patient' is reported as failing", () => Balance("patient") == 1);
         foreach (ProgramId patient in Patients)
         {
             while (!await Clients.CallOnceAsync<bool>(patient, "is_done"))
                 await World.DelayAsync(0.1, 1);
             await DismissAsync(patient);
         }
-        await World.UntilAsync("'patient' is reported as recovered", () => World.Store.Read(Balance) == 0);
+        await World.UntilAsync("'patient' is reported as recovered", () => Balance("patient") == 0);
+        await CheckLogAsync("patient", HealthEvent.Failing);
+
+        await World.UntilAsync("'rounds' is reported as stalled", () => Balance("rounds") == 1);
+        await Clients.DeployAsync(Tenant, "rounds", "def visit(): pass");
+        await World.UntilAsync("'rounds' is reported as recovered", () => Balance("rounds") == 0);
+        await CheckLogAsync("rounds", HealthEvent.Stalled);
+    }
+
+    private long Balance(string deployment) =>
+        World.Store.Read(
+            $"""
+            SELECT COALESCE(SUM(CASE WHEN type = '{HealthEvent.Recovered}' THEN -1 ELSE 1 END), 0)
+            FROM iridium_event WHERE subject = '{deployment}'
+            """
+        );
+
+    private async Task CheckLogAsync(string deployment, string trouble)
+    {
         List<LoggedEvent> log = await Clients.RetryAsync(null, "the log", node =>
-            node.Client.ForTenant(Tenant).ListEventsAsync().OrderBy(one => one.Number).ToListAsync().AsTask()
+            node.Client.ForTenant(Tenant)
+                .ListEventsAsync(new() { Subject = deployment })
+                .OrderBy(one => one.Number)
+                .ToListAsync()
+                .AsTask()
         );
         bool alternates = log.Index()
-            .All(one => one.Item.Type == (one.Index % 2 == 0 ? HealthEvent.Failing : HealthEvent.Recovered));
+            .All(one => one.Item.Type == (one.Index % 2 == 0 ? trouble : HealthEvent.Recovered));
         Check(alternates, Patients[0], "Each change of health is published once, but the log does not alternate.");
         string[] ids = [.. log.Select(one => one.Id)];
         List<string> handled = World.Host.HealthEvents;

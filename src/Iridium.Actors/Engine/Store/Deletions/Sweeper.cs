@@ -56,6 +56,7 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
         [
             .. ofRows.Select(step => step.Run),
             () => store.Usage.SweepAsync(now),
+            () => store.Stalls.SweepIfDueAsync(now),
             // Moving pages takes longer than deleting their rows, so it waits until the backlog is gone.
             async () => !hasMore && await store.Database.ReclaimSpaceAsync().ConfigureAwait(false),
         ];

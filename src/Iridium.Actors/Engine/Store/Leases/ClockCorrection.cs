@@ -17,9 +17,11 @@ internal sealed class ClockCorrection(SqlDatabase database, ILogger logger)
     /// <summary>How often the time is noted, and how far the clock may go back without a correction.</summary>
     public static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(10);
 
-    /// <summary>Finds a row if the clock has been set back.</summary>
-    public static readonly SqlText Sweepable =
-        $"SELECT {Db.Ticks($"clock_at")} - {Db.Ticks(Db.Now)} FROM iridium_store WHERE clock_at > {Db.NowPlus(Tolerance)}";
+    /// <summary>Finds by how many ticks the clock has been set back, if it has.</summary>
+    public static readonly SqlText Sweepable = $"""
+        SELECT {Db.Ticks($"clock_at")} - {Db.Ticks(Db.Now)} AS step FROM iridium_store
+        WHERE clock_at > {Db.NowPlus(Tolerance)}
+        """;
 
     private const int PageSize = 256;
 
@@ -39,18 +41,20 @@ internal sealed class ClockCorrection(SqlDatabase database, ILogger logger)
             return false;
         await schedules.AlignAllAsync(now).ConfigureAwait(false);
         await WakeProgramsAsync(now, now.AddTicks(ticks) + Tolerance).ConfigureAwait(false);
-        await ResetAsync("iridium_inbox", "due_at", $"(SELECT {Db.NowPlus(InboxPolicy.UnlessWoken)})", Db.Now).ConfigureAwait(false);
+        await ResetAsync("iridium_inbox", "due_at", $"(SELECT {Db.NowPlus(InboxPolicy.UnlessWoken)})", Db.Now)
+            .ConfigureAwait(false);
         await ResetAsync("iridium_pause", "renewed_at", Db.Now, Db.Now).ConfigureAwait(false);
         await ResetAsync("iridium_node", "registered_at", Db.Now, Db.Now).ConfigureAwait(false);
         await ResetAsync("iridium_tenant", "nearly_full_at", $"{now}", $"NULL").ConfigureAwait(false);
         await ResetAsync("iridium_deployment", "recipe_retry_at", $"{now}", $"{now}").ConfigureAwait(false);
+        await ResetAsync("iridium_deployment", "waits_since", $"{now}", $"{now}").ConfigureAwait(false);
         await database.ExecuteAsync("sweep", $"UPDATE iridium_store SET clock_at = {Db.Now}").ConfigureAwait(false);
         logger.ClockWentBack(TimeSpan.FromSeconds(ticks / TimeSpan.TicksPerSecond));
         return false;
     }
 
     /// <summary>Makes the programs due that have run, or were made due, while the clock was ahead.</summary>
-    /// <remarks>Each then sees the step, keeps the remaining lengths of its timers, and stores their new time.</remarks>
+    /// <remarks>Each then sees the step, and its timers keep their remaining lengths.</remarks>
     /// <param name="reached">How far the clock had come.</param>
     private async Task WakeProgramsAsync(DateTimeOffset now, DateTimeOffset reached)
     {
@@ -62,7 +66,8 @@ internal sealed class ClockCorrection(SqlDatabase database, ILogger logger)
         foreach (long[] page in (await database.QueryAsync<long>(query).ConfigureAwait(false)).Chunk(PageSize))
         {
             SqlText programs = $"FROM iridium_program WHERE instance IN {page} AND wake_at > {now} {Db.SkipLocked}";
-            SqlText wake = $"UPDATE iridium_program SET wake_at = {now}, reserved_until = NULL WHERE {Db.Rows(programs)}";
+            SqlText wake =
+                $"UPDATE iridium_program SET wake_at = {now}, reserved_until = NULL WHERE {Db.Rows(programs)}";
             await database.ExecuteAsync("sweep", wake).ConfigureAwait(false);
         }
     }

@@ -83,9 +83,14 @@ internal sealed partial class StoreLocation(SqlDialect dialect, string target, s
 
     /// <summary>Matches the errors of a parser. Their messages can quote a part of the password.</summary>
     private static bool IsMalformed(Exception error) =>
-        error is ArgumentException or FormatException or OverflowException or KeyNotFoundException or InvalidCastException;
+        error
+            is ArgumentException
+                or FormatException
+                or OverflowException
+                or KeyNotFoundException
+                or InvalidCastException;
 
-    /// <summary>Tries each setting alone first, because Npgsql's error does not always say which one is wrong.</summary>
+    /// <summary>Tries each setting alone first, because Npgsql does not always say which is wrong.</summary>
     private static NpgsqlConnectionStringBuilder ParseSettings(string text)
     {
         string[] parts = [.. Setting().Matches(text).Select(match => match.Value.Trim()).Where(part => part != "")];
@@ -94,7 +99,7 @@ internal sealed partial class StoreLocation(SqlDialect dialect, string target, s
         return new NpgsqlConnectionStringBuilder(text);
     }
 
-    /// <summary>Applies one setting. An error names it by its keyword or its place, and never shows its value.</summary>
+    /// <summary>Applies one setting. An error has its keyword or its place, and never its value.</summary>
     /// <param name="translate">Returns Npgsql's keyword for a name.</param>
     private static void Apply(string[] parts, int index, Func<string, string> translate, Action apply)
     {
@@ -166,7 +171,7 @@ internal sealed partial class StoreLocation(SqlDialect dialect, string target, s
     private static NpgsqlConnectionStringBuilder ParseUrl(string url)
     {
         var settings = new NpgsqlConnectionStringBuilder();
-        int end = url.IndexOfAny(['/', '?']) is >= 0 and var index ? index : url.Length;
+        int end = url.IndexOfAny(['/', '?']) is >= 0 and var slash ? slash : url.Length;
         int at = url.AsSpan(0, end).LastIndexOf('@');
         string[] pathAndQuery = url[end..].Split('?', 2);
 

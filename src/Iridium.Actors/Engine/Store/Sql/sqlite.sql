@@ -247,6 +247,8 @@ CREATE TABLE iridium_deployment (
     handlers TEXT,                          -- Null unless it has any, or its instances expire.
     schedules TEXT,                         -- In the latest version: how far each schedule has come, as JSON.
     occurs_at TIMESTAMP,                    -- When to try them next, on the programs' clock; null during a pause.
+    stall TEXT CHECK (stall IN ('suspected', 'announced')), -- See StallSweep. A new version inherits it and the next.
+    waits_since TIMESTAMP,                  -- No queued run counts as having waited from before then.
     recipe_offer INTEGER,                   -- In the latest version of a recipe's deployment: the recipe's version
                                             -- that it has, or that it has rejected.
     recipe_problem BLOB,                    -- Why the latest update has failed.
@@ -257,6 +259,8 @@ CREATE TABLE iridium_deployment (
 CREATE INDEX iridium_deployment_recipe ON iridium_deployment (name, recipe_offer) WHERE recipe_offer IS NOT NULL;
 -- The deployments whose schedules are due.
 CREATE INDEX iridium_deployment_occurs ON iridium_deployment (occurs_at, tenant, name) WHERE occurs_at IS NOT NULL;
+-- The deployments that are stalled, or may be.
+CREATE INDEX iridium_deployment_stall ON iridium_deployment (tenant, name) WHERE stall IS NOT NULL;
 -- The old versions to check.
 CREATE INDEX iridium_deployment_check ON iridium_deployment (check_at) WHERE check_at IS NOT NULL;
 -- Whether a version refers to a blob.
