@@ -145,7 +145,7 @@ internal sealed class ProgramUpgrades(
     {
         _inheritedCall = inbox.Queued.FirstOrDefault(call => call.Function.Length > 0);
         _inheritedReads = input.Reads + input.Count;
-        foreach (DeferredRequest request in _deferred)
+        foreach (DeferredRequest request in _deferred.Where(one => !host.Running.Contains(one.Number)))
             Emit(request);
     }
 

@@ -39,6 +39,7 @@ internal sealed class HostedProgram
     private readonly StepObserver _observer;
     private readonly List<ProgramEffect> _effects = [];
     private readonly WaitingResults _results = new();
+    private readonly List<StepInput> _inputs = [];
     private QueryRunner? _queries;
     private PromptHandler? _prompt;
     private RecordedLimits? _newLimits;
@@ -73,6 +74,7 @@ internal sealed class HostedProgram
         _observer = new StepObserver(_runtime);
         _runtime.Journal.Observer = _observer;
         _runtime.PausesWhenFull = true;
+        _runtime.Host.Running.UnionWith(opening.RunningCalls);
         _runtime.Host.Events.Expect(new NextEvent(DateTimeOffset.UnixEpoch));
     }
 
@@ -92,6 +94,7 @@ internal sealed class HostedProgram
         _runtime.Journal.LatestDeletion = step.LatestDeletion;
         _newLimits = step.Limits ?? _newLimits;
         _newOffer = step.Offer ?? _newOffer;
+        _inputs.AddRange(step.Inputs);
         if (step.IsCommitted)
             _runtime.Committed();
         if (!_runtime.IsLive)
@@ -132,8 +135,15 @@ internal sealed class HostedProgram
         if (_runtime.IsRecovering || !step.MayGoLive)
             return;
         _observer.Note(new StepNotice.WentLive(_runtime.Execution.Calls, _runtime.Execution.Fuel));
-        _runtime.Activate(step.Now, step.SkipsCall);
+        _runtime.Host.Running.UnionWith(_inputs.OfType<StepInput.HostCallCompleted>().Select(call => call.Number));
+        // An outcome keeps its time, or a timeout that has passed during the wait for a worker would overtake it.
+        DateTimeOffset now = _inputs.Min(input => input.At) ?? step.Now;
+        _runtime.Activate(now, step.SkipsCall);
         ApplySettings(step);
+        foreach (StepInput input in _inputs)
+            Apply(input, now = input.At ?? now);
+        _inputs.Clear();
+        _runtime.Journal.Advance(step.Now);
         // Missed timers come before the requests that activated the program.
         if (step.FiresTimers)
             _runtime.Tick(step.Now);
@@ -145,8 +155,9 @@ internal sealed class HostedProgram
         ApplySettings(step);
         if (step.NextEvent is { } next)
             _runtime.Host.Events.ExpectStored(next);
-        foreach (StepInput input in step.Inputs)
+        foreach (StepInput input in _inputs)
             Apply(input, step.Now);
+        _inputs.Clear();
         FireTimers(step);
     }
 

@@ -46,7 +46,7 @@ internal sealed record Step(long Program, DateTimeOffset Now) : WorkerRequest
     /// <summary>What the node has found in the program's inbox since the previous step; otherwise null.</summary>
     public NextEvent? NextEvent { get; init; }
 
-    /// <summary>Only a live program gets inputs.</summary>
+    /// <summary>The worker keeps them until the program is live.</summary>
     public ImmutableArray<StepInput> Inputs { get; init; } = [];
 
     /// <summary>The requests to handle, in order. See <see cref="StepResult.Handled"/>.</summary>
@@ -98,7 +98,11 @@ internal sealed record Opening(
     bool IsFailover,
     StoredProgram? Stored,
     byte[] Secret
-);
+)
+{
+    /// <summary>The host calls that the node is still making for a program that it has parked.</summary>
+    public long[] RunningCalls { get; init; } = [];
+}
 
 /// <summary>How much a program may compute in a step.</summary>
 internal enum Pace
@@ -120,13 +124,16 @@ internal enum CommitRule
     /// <summary>Always, and with a snapshot if that is cheaper than the replay.</summary>
     Passivation,
 
-    /// <summary>Always, and with a snapshot if anything has changed, because another release may continue.</summary>
+    /// <summary>Always, and with a snapshot if anything has changed: for another release, or for parking.</summary>
     Shutdown,
 }
 
 /// <summary>The outcome of something that the node has done for a program.</summary>
 internal abstract record StepInput
 {
+    /// <summary>When it reached the activation; null if that does not matter.</summary>
+    public DateTimeOffset? At { get; init; }
+
     public sealed record HostCallCompleted(long Number, HostResultData Result) : StepInput;
 
     public sealed record MessageCompleted(long Number, IResponse Response) : StepInput;

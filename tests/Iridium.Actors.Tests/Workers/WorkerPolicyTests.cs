@@ -31,22 +31,6 @@ public sealed class WorkerPolicyTests
         node.RunUntil(() => busy.All(one => one.Starts >= 3));
     }
 
-    [Theory, MemberData(nameof(Seeds))]
-    public void Tenants_whose_host_functions_call_other_tenants_do_not_deadlock(int seed)
-    {
-        var node = new Node(seed);
-        Tenant inner = node.Add(1, () => new())[0];
-        Tenant outer = node.Add(1, () => new() { Callee = seed % 2 == 0 ? inner : null })[0];
-        Tenant[] callers = node.Add(10, () => new()
-            {
-                Work = 300,
-                Callee = outer,
-                ArrivesAt = 0,
-            });
-
-        node.RunUntil(() => callers.All(one => one.Work <= 0));
-    }
-
     [Fact]
     public void An_idle_worker_makes_room_before_a_busy_one()
     {
@@ -106,17 +90,15 @@ public sealed class WorkerPolicyTests
     }
 
     [Fact]
-    public void A_tenant_whose_workers_cannot_leave_does_not_collect_the_room_of_others()
+    public void The_queue_does_not_wait_for_a_worker_that_is_slow_to_leave()
     {
-        WorkerState[] stuck = [new() { Tenant = "slow" }, new() { Tenant = "slow" }, new() { Tenant = "slow" }];
-        foreach (WorkerState worker in stuck)
-            worker.Enter(WorkerPhase.Leaving, 0);
-        var successor = new WorkerState { Tenant = "slow" };
-        var other = new WorkerState { Tenant = "other" };
-        var policy = new WorkerPolicy(4, 1 << 30, maxStarts: 2);
+        var slow = new WorkerState();
+        slow.Enter(WorkerPhase.Leaving, 0);
+        WorkerState[] workers = [slow, Running(usedAt: 1), new()];
+        var policy = new WorkerPolicy(2, 1 << 30, maxStarts: 2);
 
-        Assert.Equal([other], policy.Decide([.. stuck, successor, other], Turn));
-        Assert.Equal([successor], policy.Decide([.. stuck[1..], successor, other], Turn));
+        Assert.Empty(policy.Decide(workers, Turn - 1));
+        Assert.Equal([workers[1]], policy.Decide(workers, Turn));
     }
 
     [Fact]
@@ -149,11 +131,6 @@ public sealed class WorkerPolicyTests
         public long TimeToLeave { get; init; }
 
         public bool IsPinned { get; init; }
-
-        /// <summary>The tenant that it calls, and waits for, at the end of its work.</summary>
-        public Tenant? Callee { get; init; }
-
-        public bool IsCalling { get; set; }
 
         public int Starts { get; set; }
 
@@ -216,20 +193,10 @@ public sealed class WorkerPolicyTests
                     continue;
                 }
                 tenant.Starts++;
-                if (changed.IsExtra)
-                    Assert.Contains(workers, one => one.Phase == WorkerPhase.Leaving && _now - one.Since >= Turn);
-                else
-                    Assert.DoesNotContain(workers, one =>
-                        one.Phase == WorkerPhase.Waiting && one.Since < since[changed]
-                    );
+                Assert.DoesNotContain(workers, one => one.Phase == WorkerPhase.Waiting && one.Since < since[changed]);
             }
             Assert.InRange(workers.Count(one => one.Phase == WorkerPhase.Starting), 0, _cores);
-            Assert.InRange(workers.Count(one => one.IsExtra), 0, WorkerPolicy.MaxExtra);
-            Assert.InRange(
-                workers.Count(one => one is { Phase: not WorkerPhase.Waiting, IsExtra: false, IsPinned: false }),
-                0,
-                _room
-            );
+            Assert.InRange(workers.Count(one => one is { Phase: not WorkerPhase.Waiting, IsPinned: false }), 0, _room);
         }
 
         private void Advance(Tenant tenant)
@@ -243,13 +210,6 @@ public sealed class WorkerPolicyTests
                 case { Phase: WorkerPhase.Starting } when Random.Next(4) == 0:
                     tenant.Worker.Enter(WorkerPhase.Running, _now);
                     break;
-                case not null when tenant.IsCalling:
-                    if (tenant.Callee!.Work <= 0)
-                        (tenant.IsCalling, tenant.Work) = (false, 0);
-                    break;
-                case { Phase: WorkerPhase.Running } when tenant is { Work: > 0 and <= Tick, Callee: { } callee }:
-                    (tenant.IsCalling, callee.Work) = (true, Tick);
-                    break;
                 case { Phase: WorkerPhase.Running }:
                     tenant.Work -= Tick / _slowdown;
                     tenant.Worker.Served += Tick / _slowdown;
@@ -259,8 +219,8 @@ public sealed class WorkerPolicyTests
                     tenant.Worker = null;
                     break;
             }
-            foreach (Tenant busy in new[] { tenant, tenant.Callee }.OfType<Tenant>().Where(one => one.Work > 0))
-                busy.Worker?.UsedAt = _now;
+            if (tenant.Work > 0)
+                tenant.Worker?.UsedAt = _now;
         }
     }
 }

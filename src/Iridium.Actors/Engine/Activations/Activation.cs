@@ -132,6 +132,9 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
     /// </summary>
     public bool IsInSharedWorker { get; set; }
 
+    /// <summary>Completes when the program is in a worker again, or has left; null until it is parked.</summary>
+    public TaskCompletionSource? Parking { get; set; }
+
     /// <summary>Whether the VmActor takes no more requests.</summary>
     public bool IsEnding { get; set; }
 

@@ -6,7 +6,7 @@ internal abstract record ActivationCommand
     public sealed record Passivate(Passivation Reason) : ActivationCommand;
 
     /// <inheritdoc cref="ActivationMachine.OnEvict"/>
-    public sealed record Evict(bool IsUrgent) : ActivationCommand;
+    public sealed record Evict : ActivationCommand;
 
     /// <inheritdoc cref="ActivationMachine.OnDiscard"/>
     public sealed record Discard(ProgramStatus Status) : ActivationCommand;

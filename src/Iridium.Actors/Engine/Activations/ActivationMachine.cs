@@ -14,6 +14,8 @@ namespace Iridium.Actors.Engine.Activations;
 /// </summary>
 /// <remarks>
 /// <code>
+///    .---- Parked --------. (it leaves its worker during a host function)
+///    v                    |
 /// Starting --loaded--> Running --passivate--> Passivating --committed--> Deactivated
 ///                         |  \--an unnamed script has ended--> Retired        ^
 ///                         \--the store, the worker or a bug fails--> Releasing
@@ -67,7 +69,7 @@ internal sealed class ActivationMachine
     private readonly CommitPipeline _commits;
     private readonly Passivator _passivator;
     private readonly RowRelease _release;
-    private Phase _phase;
+    private Phase _phase = Phase.Starting;
 
     /// <param name="record">The program's row under a new epoch.</param>
     public ActivationMachine(Activation activation, ProgramRecord record, ActivationSettings node, IActivationHost host)
@@ -99,6 +101,8 @@ internal sealed class ActivationMachine
 
     private enum Phase
     {
+        /// <summary>The program is in no worker. The activation keeps its row, and its calls continue.</summary>
+        Parked,
         Starting,
         Running,
         Passivating,
@@ -190,8 +194,6 @@ internal sealed class ActivationMachine
                 Continue();
             return;
         }
-        if (_loader.IsAdmitted && request.Body is Invoke { Mode: CallMode.Call })
-            Load(request);
         Continue();
     }
 
@@ -225,7 +227,7 @@ internal sealed class ActivationMachine
     /// <param name="body">Null if it could not be fetched.</param>
     public void OnTransferred(IRequest? body)
     {
-        if (_phase != Phase.Running)
+        if (_phase > Phase.Running)
             return;
         _batcher.CompleteTransfer(body);
         Continue();
@@ -234,9 +236,10 @@ internal sealed class ActivationMachine
     /// <param name="undelivered">The failure of a send that the input completes.</param>
     public void OnInput(StepInput input, ProgramFailure? undelivered = null)
     {
-        if (_phase != Phase.Running)
+        if (_phase > Phase.Running)
             return;
-        _inputs.Add(input);
+        _inputs.Add(input with { At = _host.Now });
+        _passivator.NoteOutcome();
         if (undelivered is not null)
             _row.SetLastFailure(undelivered);
         Continue();
@@ -245,7 +248,7 @@ internal sealed class ActivationMachine
     /// <summary>Another program has accepted a call of this one, and has no result for it yet.</summary>
     public void OnAccepted(StepInput.MessageAccepted accepted)
     {
-        if (_phase == Phase.Running)
+        if (_phase <= Phase.Running)
             _planner.NoteAccepted(accepted);
     }
 
@@ -258,10 +261,10 @@ internal sealed class ActivationMachine
         _planner.NoteFired(timer);
         switch (timer)
         {
-            case ActivationTimer.CheckIdle when _phase <= Phase.Running:
+            case ActivationTimer.CheckIdle when _phase is Phase.Starting or Phase.Running:
                 _recorder.Flush();
                 _loader.StopWaitingForRequest();
-                if (_passivator.CheckIdle())
+                if (_passivator.CheckIdle() && !_passivator.TryBeginParking())
                     BeginPassivation(Passivation.Ordinary);
                 break;
             case ActivationTimer.Claim:
@@ -271,9 +274,8 @@ internal sealed class ActivationMachine
                 _probation.Check(_planner.IsHeldBack);
                 break;
             case ActivationTimer.Evict when _phase <= Phase.Running:
-                if (_passivator.CheckEviction())
+                if (_passivator.CheckEviction() && !_passivator.TryBeginParking())
                     OnPassivate(Passivation.Ordinary);
-                _planner.IsLeaving = _passivator.DefersCalls;
                 break;
             // Other programs may be waiting for its memory, and the store has all that it has committed.
             case ActivationTimer.Leave:
@@ -316,16 +318,16 @@ internal sealed class ActivationMachine
     /// <summary>The program's worker has ended. A step in flight has its own answer, which says more.</summary>
     public void OnWorkerLost(WorkerLost lost)
     {
-        if (_phase == Phase.Starting)
+        if (_phase < Phase.Running)
             Load();
         else if (!IsClosed && !_steps.IsInFlight)
             OnLost(lost);
     }
 
     /// <inheritdoc cref="Workers.IWorkerUser.Evict"/>
-    public void OnEvict(bool isUrgent)
+    public void OnEvict()
     {
-        if (_phase <= Phase.Running && _passivator.TryEvict(isUrgent))
+        if (_phase is Phase.Starting or Phase.Running && _passivator.TryEvict())
             Continue();
     }
 
@@ -371,9 +373,9 @@ internal sealed class ActivationMachine
     {
         if (_phase > Phase.Running)
             return;
-        if (_phase == Phase.Running && _passivator.TryDecline(reason))
+        if ((_phase == Phase.Running || _row.IsClaimed) && _passivator.TryDecline(reason))
             return;
-        if (!_steps.IsLive)
+        if (_phase == Phase.Parked || !_steps.IsLive)
         {
             Release(failure: null, TimeSpan.Zero);
             return;
@@ -453,10 +455,21 @@ internal sealed class ActivationMachine
     {
         if (IsClosed)
             return;
-        if (_phase <= Phase.Running && _activation.IsPaused)
+        if (_phase == Phase.Running && _passivator.IsParking && !TryPark())
+            return;
+        if (_phase == Phase.Parked && (!_work.WaitsForHost || _row.IsChanged))
+            Unpark();
+        // A pause lets a parked program record its outcomes first, or their functions would run again after it.
+        bool isReturning = _activation.Parking is not null && !_steps.IsLive && !_activation.Gate!.IsDisabled;
+        if (_phase <= Phase.Running && _activation.IsPaused && !isReturning)
         {
             if (_activation.Gate!.IsDrained)
                 OnPassivate(Passivation.Ordinary);
+            return;
+        }
+        if (_phase == Phase.Parked)
+        {
+            _planner.SetTimers();
             return;
         }
         if (!_memory.TryHold())
@@ -474,7 +487,12 @@ internal sealed class ActivationMachine
         if (_phase == Phase.Running && !_steps.IsInFlight && !_gate.IsFull)
             SendStepIfDue();
         if (_phase == Phase.Running && _passivator.IsReadyForEviction)
-            BeginPassivation(Passivation.Ordinary);
+        {
+            if (_passivator.TryBeginParking())
+                TryPark();
+            else
+                BeginPassivation(Passivation.Ordinary);
+        }
         if (_phase == Phase.Passivating && !_steps.IsInFlight && _gate.IsOpen)
             _passivator.SendLastStep();
         if (_phase != Phase.Running)
@@ -492,9 +510,30 @@ internal sealed class ActivationMachine
             OnExited();
     }
 
-    private void Load(Request? call = null)
+    /// <returns>False until the store has all that the worker holds.</returns>
+    private bool TryPark()
     {
-        if (_phase == Phase.Starting && _loader.Load(call))
+        if (_steps.IsInFlight || !_gate.IsOpen || !_passivator.ContinueParking())
+            return false;
+        Coverage.Reach(RareBranch.ProgramParked);
+        _phase = Phase.Parked;
+        _host.LeaveSeat();
+        return true;
+    }
+
+    private void Unpark()
+    {
+        _phase = Phase.Starting;
+        _steps.Unpark();
+        _callers.Forget();
+        _passivator.Start();
+        _loader.Unload();
+        Load();
+    }
+
+    private void Load()
+    {
+        if (_phase == Phase.Starting && _loader.Load())
             Open(stored: null);
     }
 
@@ -557,7 +596,7 @@ internal sealed class ActivationMachine
             _phase = Phase.Passivating;
             _activation.IsEnding = true;
         }
-        _commits.Add(result, isLast: isFinished || step.Commit >= CommitRule.Passivation);
+        _commits.Add(result, isLast: isFinished || ReferenceEquals(step, _passivator.LastStep));
         if (_gate.IsOpen)
             ReleaseEffects();
         _memory.NoteStep(hadRoom: step.Room > 0, _gate.NeedsCommit);

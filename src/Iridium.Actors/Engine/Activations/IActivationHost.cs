@@ -28,6 +28,9 @@ internal interface IActivationHost
     /// <summary>Ends the program's worker, because its answer cannot be true.</summary>
     void Distrust(string reason);
 
+    /// <summary>Closes the program in its worker. Its calls continue, and it keeps its share of the memory.</summary>
+    void LeaveSeat();
+
     /// <summary>
     /// Gives back everything that the activation holds on its node and in its worker, and stops its timers.
     /// </summary>
@@ -78,13 +81,15 @@ internal interface ILimitHost : IActivationClock
 /// <summary>What <see cref="ProgramLoader"/> needs from its host.</summary>
 internal interface ILoaderHost : IActivationClock
 {
+    /// <summary>The numbers of the host calls that have no outcome yet.</summary>
+    long[] RunningCalls { get; }
+
     /// <summary>Says that another program waits for this one, which may not have been admitted yet.</summary>
     void ExpediteAdmission();
 
     /// <summary>Takes a place in the tenant's worker, unless the program has one.</summary>
-    /// <param name="isCallee">Whether another program waits for it, perhaps in a worker that has been evicted.</param>
     /// <returns>False if the program must wait for <see cref="ActivationMachine.OnSettingsChanged"/>.</returns>
-    bool TakeSeat(bool isCallee);
+    bool TakeSeat();
 
     /// <summary>Waits for the suspect's turn, and calls <see cref="ActivationMachine.OnTurn"/>.</summary>
     void TakeTurn(int maxGroup);
@@ -215,17 +220,14 @@ internal interface IWorkHost : IActivationClock
 {
     /// <summary>Whether a host call, or a call or send to another program, has no outcome yet.</summary>
     bool HasCallsInFlight { get; }
+
+    /// <summary>Whether a host function is running. The node knows that without its worker's word.</summary>
+    bool IsInHostFunction { get; }
 }
 
 /// <summary>What <see cref="Passivator"/> needs from its host.</summary>
-internal interface IPassivationHost : ILimitHost
+internal interface IPassivationHost : ILimitHost, IWorkHost
 {
-    /// <summary>Whether a host function is running. The node knows that without its worker's word.</summary>
-    bool IsInHostFunction { get; }
-
-    /// <summary>Whether one of those functions is an HTTP request, which has its own timeout.</summary>
-    bool IsInHttpRequest { get; }
-
     /// <summary>Stops the host calls and the sends that are in flight. The next activation repeats them.</summary>
     void StopCalls();
 

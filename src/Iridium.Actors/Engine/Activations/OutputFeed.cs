@@ -32,7 +32,7 @@ internal sealed class OutputFeed(
             StoredAs = activation.IsNamed ? activation.Record.Instance : 0,
             Restarts = activation.Template.ProgramKind == ProgramKind.OneShot,
         };
-        _subscriptions = new Subscriptions(outputEnd, owner);
+        _subscriptions ??= new Subscriptions(outputEnd, owner);
     }
 
     public void Add(ProgramEffect effect)

@@ -4,7 +4,11 @@ using Iridium.Actors.Engine.Protocol;
 
 namespace Iridium.Actors.Engine.Activations;
 
-/// <summary>Decides when a program leaves memory because it is idle or evicted, and hands it over.</summary>
+/// <summary>Decides when a program leaves its worker because it is idle or evicted, and hands it over.</summary>
+/// <remarks>
+/// While a host function runs, the program is parked instead of passivated: its activation keeps the row and the calls.
+/// Otherwise the next activation, on any node, would call that function a second time.
+/// </remarks>
 internal sealed class Passivator(
     Activation activation,
     CatalogRow row,
@@ -19,27 +23,22 @@ internal sealed class Passivator(
     private static readonly TimeSpan DeliveryTime = TimeSpan.FromSeconds(2);
 
     private long _usedAt = host.Milliseconds;
-    private Eviction _eviction;
-    private bool _isUrgent;
-    private long _overdueAt;
+    private long _answeredAt = host.Milliseconds;
+    private bool _isEvicted;
+    private bool _hasSentParkingStep;
     private CommitRule? _lastCommit;
 
-    private enum Eviction
-    {
-        None,
-
-        /// <summary>The program leaves when it has finished its work.</summary>
-        Requested,
-
-        /// <summary>It makes no further calls, and leaves when its host functions have returned.</summary>
-        Overdue,
-    }
-
     /// <summary>Whether the program must leave its further calls to the next activation.</summary>
-    public bool DefersCalls => _lastCommit is not null || _eviction == Eviction.Overdue || activation.IsPaused;
+    public bool DefersCalls => _lastCommit is not null || activation.IsPaused;
 
     /// <summary>Whether the program has been evicted, and has finished its work.</summary>
-    public bool IsReadyForEviction => _eviction != Eviction.None && !work.NeedsWorker;
+    public bool IsReadyForEviction => _isEvicted && !work.NeedsWorker;
+
+    /// <summary>Whether the program gets only one more step, after whose commit it is parked.</summary>
+    public bool IsParking { get; private set; }
+
+    /// <summary>The step that hands the program over; null until it has been sent.</summary>
+    public Step? LastStep { get; private set; }
 
     /// <summary>
     /// Whether the instance has ended with the one event for which it was created. No further request is expected, so
@@ -60,6 +59,9 @@ internal sealed class Passivator(
             _usedAt = host.Milliseconds;
     }
 
+    /// <summary>A program whose host functions keep returning is not idle, although it mostly waits.</summary>
+    public void NoteOutcome() => _answeredAt = host.Milliseconds;
+
     /// <summary>
     /// Returns whether the program has been idle long enough to leave. If not, it sets the next check.
     /// </summary>
@@ -68,7 +70,8 @@ internal sealed class Passivator(
         TimeSpan after = options.Node.PassivateAfter;
         if (work.IsInExchange && after < DeliveryTime)
             after = DeliveryTime;
-        var idle = TimeSpan.FromMilliseconds(host.Milliseconds - _usedAt);
+        long since = work.WaitsForHost ? Math.Max(_usedAt, _answeredAt) : _usedAt;
+        var idle = TimeSpan.FromMilliseconds(host.Milliseconds - since);
         if (idle >= after && MayLeave())
             return true;
         host.StartTimer(ActivationTimer.CheckIdle, idle < after ? after - idle : after);
@@ -76,12 +79,11 @@ internal sealed class Passivator(
     }
 
     /// <returns>False if the program has been evicted already.</returns>
-    public bool TryEvict(bool isUrgent)
+    public bool TryEvict()
     {
-        _isUrgent |= isUrgent;
-        if (_eviction != Eviction.None)
+        if (_isEvicted)
             return false;
-        _eviction = Eviction.Requested;
+        _isEvicted = true;
         host.StartTimer(ActivationTimer.Evict, DeliveryTime);
         return true;
     }
@@ -89,26 +91,33 @@ internal sealed class Passivator(
     /// <summary>
     /// Returns whether an evicted program must leave with work to do. If not, it sets the next check.
     /// </summary>
-    /// <remarks>
-    /// Host functions get one timeout to return, because an interrupted one runs twice. A replay is not interrupted,
-    /// because a long one would start again in every turn.
-    /// </remarks>
+    /// <remarks>A replay is not interrupted, because a long one would start again in every turn.</remarks>
     public bool CheckEviction()
     {
-        // An overdue program's other tasks and calls stand still for as long as its slowest host function takes.
-        bool mayStop = _eviction == Eviction.Requested && (_isUrgent || !host.IsInHostFunction);
-        if (mayStop && ((steps.IsLive && row.IsClaimed) || host.FindOverrun() is not null))
-        {
-            _eviction = Eviction.Overdue;
-            _overdueAt = host.Milliseconds;
-        }
-        TimeSpan timeout = host.IsInHttpRequest ? options.Limits.LongestHttpTimeout : options.Limits.HostCallTimeout;
-        // Calls that queue for the tenant's limit on concurrency would otherwise keep the worker for a timeout each.
-        bool hasTimeLeft = host.Milliseconds - _overdueAt < timeout.TotalMilliseconds;
-        bool waitsForHost = host.IsInHostFunction && hasTimeLeft;
-        if (_eviction == Eviction.Overdue && !waitsForHost)
+        if (!_isEvicted)
+            return false;
+        if ((steps.IsLive && row.IsClaimed) || host.FindOverrun() is not null)
             return true;
         host.StartTimer(ActivationTimer.Evict, DeliveryTime);
+        return false;
+    }
+
+    /// <returns>False if the program can be passivated, because no host function is running.</returns>
+    public bool TryBeginParking() => IsParking |= host.IsInHostFunction && steps.IsLive;
+
+    /// <summary>Has the worker commit all that it holds. Call it when no step and no commit is in flight.</summary>
+    /// <returns>Whether that has been done, so that the program can leave its seat.</returns>
+    public bool ContinueParking()
+    {
+        if (_hasSentParkingStep)
+        {
+            (_isEvicted, _hasSentParkingStep, IsParking) = (false, false, false);
+            return true;
+        }
+        _hasSentParkingStep = true;
+        row.RequireWrite();
+        // This takes a snapshot. A replay can end before the program has made its calls, and it would make them again.
+        steps.Send(steps.Next(isLast: true) with { Commit = CommitRule.Shutdown });
         return false;
     }
 
@@ -130,7 +139,7 @@ internal sealed class Passivator(
         host.StartTimer(ActivationTimer.Leave, options.Isolation.Deadline);
     }
 
-    public void SendLastStep() => steps.Send(steps.Next(isLast: true) with { Commit = _lastCommit!.Value });
+    public void SendLastStep() => steps.Send(LastStep = steps.Next(isLast: true) with { Commit = _lastCommit!.Value });
 
     /// <summary>Returns whether the worker has missed its deadline. A commit in flight extends that.</summary>
     public bool CheckDeadline()
@@ -148,7 +157,8 @@ internal sealed class Passivator(
     {
         // A commit holds back the calls before it, and passivation would drop them. If every commit took longer than
         // a program may stay idle, no activation would ever make its call.
-        if (!activation.IsNamed || work.HasWork || work.IsCommitting || steps.Program is not { IsLive: true } program)
+        bool isBusy = (work.HasWork && !work.WaitsForHost) || work.IsCommitting;
+        if (!activation.IsNamed || isBusy || steps.Program is not { IsLive: true } program)
             return false;
         // The scheduler would activate a program again at once for a timer that is nearly due.
         bool isTimerNear = program.NextWakeUp <= host.Now + 2 * SchedulerMachine.ReadAhead;

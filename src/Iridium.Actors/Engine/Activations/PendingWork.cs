@@ -19,14 +19,26 @@ internal sealed class PendingWork(
     public DateTimeOffset? NextWakeUp =>
         steps.IsClosed || activation.Tenant.IsSuspended ? null : steps.Program?.NextWakeUp;
 
-    /// <summary>Whether the program would have to be activated again at once if it left its worker now.</summary>
+    /// <summary>Whether the program would have to be loaded again at once if it left its worker now.</summary>
     public bool NeedsWorker =>
-        !steps.IsLive
-        || HasWork
-        || steps.IsInFlight
-        || IsCommitting
-        || host.HasCallsInFlight
-        || (NextWakeUp is { } due && due <= host.Now + SchedulerMachine.ReadAhead);
+        !WaitsForHost
+        && (
+            !steps.IsLive
+            || HasWork
+            || steps.IsInFlight
+            || IsCommitting
+            || host.HasCallsInFlight
+            || (NextWakeUp is { } due && due <= host.Now + SchedulerMachine.ReadAhead)
+        );
+
+    /// <summary>Whether a host function is running, and the program has nothing else to do now.</summary>
+    public bool WaitsForHost =>
+        host.IsInHostFunction
+        && (
+            activation.IsPaused
+                ? steps.IsLive && inputs.IsEmpty && !activation.Gate!.IsDrained
+                : IsWaiting && steps.Program is { HasQueries: false, AwaitsConfirmation: false }
+        );
 
     /// <summary>Whether everything that the program has done is committed and has been released.</summary>
     public bool IsSettled =>

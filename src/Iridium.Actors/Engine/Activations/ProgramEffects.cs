@@ -148,6 +148,13 @@ internal sealed class ProgramEffects(
             outlets.Inbox.NudgeEvents(activation.Id);
     }
 
+    /// <summary>The program has left its worker, and the next one knows nothing of its spans.</summary>
+    public void Park()
+    {
+        StartedCalls?.Park();
+        _spans?.Dispose();
+    }
+
     public void Dispose()
     {
         StartedCalls?.Dispose();

@@ -16,9 +16,6 @@ internal sealed class ProgramLoader(Activation activation, CatalogRow row, Activ
     private bool _isLoading;
     private bool _isClaimDue;
 
-    /// <summary>Whether the node has room for the program.</summary>
-    public bool IsAdmitted { get; private set; }
-
     /// <summary>
     /// Whether the program's last owner did not passivate it. The record of crashes keeps that known if an earlier
     /// attempt to recover it has been given up.
@@ -40,33 +37,35 @@ internal sealed class ProgramLoader(Activation activation, CatalogRow row, Activ
     }
 
     /// <summary>Starts to load an admitted program, once. Call it again while the program waits for a worker.</summary>
-    /// <param name="call">The call that has just arrived for it, if that is the occasion.</param>
     /// <returns>Whether to open the program now, because it is new and has nothing to load.</returns>
-    public bool Load(Request? call)
+    public bool Load()
     {
         if (_isLoading)
             return false;
-        IsAdmitted = true;
-        bool isCallee = call is not null && (call.Generation is not null || activation.Id.Name == Names.KvProgram);
         // A step has the time at which it was made, so one that waited for its worker would shorten the program's
         // timeouts. A suspect would also use up its turn on probation.
-        if (!host.TakeSeat(isCallee))
+        if (!host.TakeSeat())
         {
             activation.Description = activation.Description with { Detail = "waiting for a worker" };
             return false;
         }
         _isLoading = true;
-        if (activation.IsNew)
+        if (activation.IsNew && !row.IsClaimed)
             return true;
         // A suspect in the death of a worker process needs no turn, because each of its steps runs alone there.
         bool mayHaveCrashedNode =
             activation.Record.State.Status == ProgramStatus.Running || !activation.Tenant.ProgramsWorker.IsProcess;
-        if (activation.Crashes is { IsOnProbation: true } crashes && mayHaveCrashedNode)
+        if (row.IsClaimed)
+            host.Load(claim: null);
+        else if (activation.Crashes is { IsOnProbation: true } crashes && mayHaveCrashedNode)
             host.TakeTurn(Quarantine.MaxGroupOf(crashes));
         else
             host.Load(activation.Crashes is null ? null : row.Claim);
         return false;
     }
+
+    /// <summary>Lets a parked program be loaded again.</summary>
+    public void Unload() => _isLoading = false;
 
     /// <param name="group">How many suspects share the turn.</param>
     public void LoadOnProbation(int group)
@@ -79,6 +78,7 @@ internal sealed class ProgramLoader(Activation activation, CatalogRow row, Activ
     /// <param name="stored">Null for a new program.</param>
     public Opening Open(StoredProgram? stored)
     {
+        bool isFailover = WasInterrupted && !row.IsClaimed;
         if (stored is not null)
         {
             // After a crash, the load has written the claim.
@@ -92,10 +92,13 @@ internal sealed class ProgramLoader(Activation activation, CatalogRow row, Activ
             node.RuntimeOptions,
             activation.Tenant.ProgramLimits,
             node.Alias,
-            IsFailover: WasInterrupted,
+            isFailover,
             stored,
             activation.Secret
-        );
+        )
+        {
+            RunningCalls = host.RunningCalls,
+        };
     }
 
     /// <summary>The claim waits for the request that caused the activation, so that they share one commit.</summary>

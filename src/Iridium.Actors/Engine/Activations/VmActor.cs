@@ -92,9 +92,9 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     bool IWorkHost.HasCallsInFlight => Calls?.Bytes > 0;
 
-    bool IPassivationHost.IsInHostFunction => Calls is { IsInHostFunction: true };
+    bool IWorkHost.IsInHostFunction => Calls is { IsInHostFunction: true };
 
-    bool IPassivationHost.IsInHttpRequest => Calls is { IsInHttpRequest: true };
+    long[] ILoaderHost.RunningCalls => Calls?.Running ?? [];
 
     public static Props Props(Activation activation, ActivationSettings settings, PartsFactory createParts) =>
         Akka.Actor.Props.CreateBy(new Producer(activation, settings, createParts));
@@ -187,8 +187,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
             case ActivationCommand.Passivate passivate:
                 _machine.OnPassivate(passivate.Reason);
                 break;
-            case ActivationCommand.Evict evict:
-                _machine.OnEvict(evict.IsUrgent);
+            case ActivationCommand.Evict:
+                _machine.OnEvict();
                 break;
             case ActivationCommand.Discard discard:
                 _machine.OnDiscard(discard.Status);
@@ -236,7 +236,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     string? ILimitHost.FindOverrun() => _parts.Effects.FindOverrun();
 
-    bool ILoaderHost.TakeSeat(bool isCallee) => _parts.Worker.Take(isCallee);
+    bool ILoaderHost.TakeSeat() => _parts.Worker.Take();
 
     void ILoaderHost.Load(ProgramRecord? claim) =>
         _parts.Storage.LoadAsync(claim).PipeTo(_self, success: program => new Loaded(program));
@@ -343,6 +343,12 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
         Timers.StartSingleTimer(timer, timer, delay);
 
     void IActivationClock.SetAlarm(DateTimeOffset time) => _parts.Alarm.Set(time);
+
+    void IActivationHost.LeaveSeat()
+    {
+        _parts.Worker.Park();
+        _parts.Effects.Park();
+    }
 
     void IActivationHost.Close()
     {

@@ -38,6 +38,7 @@ internal enum RareBranch
     WorkerLostInStep,
     WorkerLostWhilePassivating,
     PassivationDeclined,
+    ProgramParked,
     PassivationTimedOut,
     ProbationPassed,
     WaitingForMemory,

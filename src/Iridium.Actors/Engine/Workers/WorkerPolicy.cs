@@ -14,9 +14,6 @@ internal enum WorkerPhase
 /// <summary>What the <see cref="WorkerPolicy"/> knows about a worker. Times are in monotonic milliseconds.</summary>
 internal class WorkerState
 {
-    /// <summary>The tenant for whose programs it is a dedicated worker; otherwise null.</summary>
-    public string? Tenant { get; set; }
-
     public WorkerPhase Phase { get; private set; }
 
     /// <summary>When its phase began. After crashes, a worker's wait begins in the future.</summary>
@@ -37,9 +34,6 @@ internal class WorkerState
 
     /// <summary>Whether it has an unnamed script, which an eviction would lose.</summary>
     public bool IsPinned { get; set; }
-
-    /// <summary>Whether it was started beyond the limits, because another worker could not leave.</summary>
-    public bool IsExtra { get; set; }
 
     public void Enter(WorkerPhase phase, long now) => (Phase, Since) = (phase, now);
 }
@@ -80,37 +74,21 @@ internal sealed class WorkerPolicy(int maxWorkers, long maxBytes, int maxStarts)
     /// </summary>
     public const int NativeStarts = 4;
 
-    /// <summary>Allows a chain of three tenants that wait for each other, on a node with room for one.</summary>
-    public const int MaxExtra = 2;
-
     /// <summary>Moves workers to <see cref="WorkerPhase.Starting"/> and <see cref="WorkerPhase.Leaving"/>.</summary>
     /// <returns>The workers whose phase it has changed.</returns>
     public List<WorkerState> Decide(IReadOnlyList<WorkerState> workers, long now)
     {
         List<WorkerState> changed = [];
-        List<WorkerState> queue = QueueOf(workers, now);
+        List<WorkerState> queue =
+        [
+            .. workers.Where(one => one.Phase == WorkerPhase.Waiting && one.Since <= now).OrderBy(one => one.Since),
+        ];
         while (FindStart(workers, queue, now) is { } start)
         {
             queue.Remove(start);
             Move(start, WorkerPhase.Starting);
         }
         int starts = queue.Count > 0 ? FreeStarts(workers, queue[0].IsNative, now) : 0;
-        if (starts > 0 && NeedsExtra(workers, now))
-        {
-            // What a host function waits for was needed after that function began, so it is at the end of the queue.
-            WorkerState last = queue[^1];
-            last.IsExtra = true;
-            Move(last, WorkerPhase.Starting);
-        }
-        foreach (WorkerState extra in workers.Where(one => one is { IsExtra: true, Phase: WorkerPhase.Running }))
-        {
-            bool cannotLeave = extra.IsPinned && HasHadTurn(extra, now);
-            if (cannotLeave || (queue.Count == 0 && HasRoom(workers, now)))
-                extra.IsExtra = false;
-            else if (MayEvict(extra, now))
-                Move(extra, WorkerPhase.Leaving);
-        }
-        queue.RemoveAll(one => one.Phase != WorkerPhase.Waiting);
         WorkerState[] next = [.. queue.Take(Math.Max(1, starts))];
         int wanted = Math.Max(next.Length, IndexOfStart(workers, queue, now) + 1);
         while (FindVictim(workers, next, wanted, now) is { } victim)
@@ -127,24 +105,6 @@ internal sealed class WorkerPolicy(int maxWorkers, long maxBytes, int maxStarts)
     /// <summary>Returns whether one more process is within the limits.</summary>
     public bool HasRoom(IEnumerable<WorkerState> workers, long now) => Fits(Measure(workers, now), more: 1);
 
-    /// <summary>Returns the workers that wait for room, in their order.</summary>
-    /// <remarks>
-    /// A request that hangs keeps an evicted worker for minutes. Without a bound, its tenant would gain another
-    /// worker's room with each eviction.
-    /// </remarks>
-    private static List<WorkerState> QueueOf(IReadOnlyList<WorkerState> workers, long now)
-    {
-        ILookup<string?, WorkerState> stuck = workers.Where(one => IsStuck(one, now)).ToLookup(one => one.Tenant);
-        return
-        [
-            .. from one in workers
-            where one.Phase == WorkerPhase.Waiting && one.Since <= now
-            where one.Tenant is null || stuck[one.Tenant].Count() <= MaxExtra
-            orderby one.Since
-            select one,
-        ];
-    }
-
     private static bool IsIdle(WorkerState worker, long now) => now - worker.UsedAt >= IdleMilliseconds;
 
     private static bool HasLastedTurn(WorkerState worker, long now) => now - worker.Since >= TurnMilliseconds;
@@ -158,17 +118,8 @@ internal sealed class WorkerPolicy(int maxWorkers, long maxBytes, int maxStarts)
         worker is { Phase: WorkerPhase.Running, IsNative: false, IsComputing: true, Served: < TurnMilliseconds / 2 }
         && !HasLastedTurn(worker, now);
 
-    /// <summary>An eviction waits for host functions, and one may have called a tenant that is in the queue.</summary>
-    private static bool IsStuck(WorkerState worker, long now) =>
-        worker.Phase == WorkerPhase.Leaving && HasLastedTurn(worker, now);
-
     private static bool MayEvict(WorkerState worker, long now) =>
         worker is { Phase: WorkerPhase.Running, IsPinned: false } && (IsIdle(worker, now) || HasHadTurn(worker, now));
-
-    private static bool NeedsExtra(IReadOnlyList<WorkerState> workers, long now) =>
-        workers.Any(one => IsStuck(one, now))
-        && workers.Count(one => one.IsExtra) < MaxExtra
-        && workers.All(one => !one.IsExtra || IsStuck(one, now));
 
     /// <summary>Chooses the first worker whose kind may start, if that leaves room for those before it.</summary>
     /// <remarks>
@@ -204,7 +155,8 @@ internal sealed class WorkerPolicy(int maxWorkers, long maxBytes, int maxStarts)
     /// <param name="wanted">For how many idle workers make room: those, and any that the next start passes.</param>
     private WorkerState? FindVictim(IReadOnlyList<WorkerState> workers, WorkerState[] next, int wanted, long now)
     {
-        var staying = Measure(workers.Where(one => one.Phase != WorkerPhase.Leaving || IsStuck(one, now)), now);
+        // A long compilation or replay is not interrupted, and the queue must not wait for that one worker.
+        var staying = Measure(workers.Where(one => one.Phase != WorkerPhase.Leaving || HasLastedTurn(one, now)), now);
         if (Fits(staying, wanted))
             return null;
         // A busy worker would have to start again, so the queue first waits a turn for one to become idle.
@@ -228,7 +180,7 @@ internal sealed class WorkerPolicy(int maxWorkers, long maxBytes, int maxStarts)
     private (int Count, long Bytes) Measure(IEnumerable<WorkerState> workers, long now)
     {
         ILookup<bool, long> byPinned = workers
-            .Where(one => one.Phase != WorkerPhase.Waiting && !one.IsExtra)
+            .Where(one => one.Phase != WorkerPhase.Waiting)
             .ToLookup(
                 one => one is { IsPinned: true, Phase: WorkerPhase.Running } && HasHadTurn(one, now),
                 one => Charge(Math.Max(one.Bytes, one.IsNative ? MinNativeBytes : MinBytes))

@@ -21,8 +21,7 @@ internal interface IWorkerUser
     void OnReady();
 
     /// <summary>Asks it to release the worker.</summary>
-    /// <param name="isUrgent">Whether another worker needs the room. Otherwise it waits for a good moment.</param>
-    void Evict(bool isUrgent);
+    void Evict();
 
     void OnLost(WorkerLost lost);
 }
@@ -58,7 +57,6 @@ internal sealed class WorkerPool(
     private readonly WorkerPolicy _policy = new(options.MaxWorkers, maxBytes, maxStarts: environment.Cores);
     private readonly Lock _lock = new();
     private readonly Dictionary<WorkerKey, Entry> _current = [];
-    private readonly Dictionary<WorkerKey, Entry> _leaving = [];
     private readonly Dictionary<Worker, Entry> _all = [];
     private readonly Dictionary<WorkerKey, Deaths> _deaths = [];
 
@@ -138,24 +136,6 @@ internal sealed class WorkerPool(
         }
     }
 
-    /// <summary>
-    /// Lets a user into a key's evicted worker, whose programs may need it to finish their work. That ends a turn after
-    /// the eviction, so that they cannot keep the worker for ever.
-    /// </summary>
-    /// <returns>Null if there is no such worker.</returns>
-    public Worker? AcquireLeaving(WorkerKey key, IWorkerUser user)
-    {
-        lock (_lock)
-        {
-            if (!_leaving.TryGetValue(key, out Entry? entry) || entry.Worker.Lost.IsCompleted || user.IsPinned)
-                return null;
-            if (environment.Milliseconds - entry.Since >= WorkerPolicy.TurnMilliseconds)
-                return null;
-            user.Evict(isUrgent: true);
-            return Use(entry, user);
-        }
-    }
-
     public void Release(Worker worker, IWorkerUser user)
     {
         lock (_lock)
@@ -165,11 +145,11 @@ internal sealed class WorkerPool(
         }
     }
 
-    /// <summary>Returns whether a key's worker is in the queue, and it has no evicted one either.</summary>
+    /// <summary>Returns whether a key's worker is in the queue.</summary>
     public bool IsWaiting(WorkerKey key)
     {
         lock (_lock)
-            return _current.GetValueOrDefault(key) is { Phase: WorkerPhase.Waiting } && !_leaving.ContainsKey(key);
+            return _current.GetValueOrDefault(key) is { Phase: WorkerPhase.Waiting };
     }
 
     /// <summary>
@@ -364,7 +344,6 @@ internal sealed class WorkerPool(
             : Add(DirectTransport.Start(vm.Threads, vm.Jit), settings: null);
         Invariant.Require(entry.Worker.Key is null, "A worker never serves a second key.");
         entry.Worker.Key = key;
-        entry.Tenant = key is { Kind: IsolationKind.Dedicated, Role: WorkerRole.Programs } ? key.Owner : null;
         if (key.IsProcess && !_isDisposed)
             _spareSettings = SettingsOf(key) with { IsNative = HasNative };
         return entry;
@@ -461,12 +440,9 @@ internal sealed class WorkerPool(
 
     private void Evict(Entry entry)
     {
-        bool wasCurrent = !entry.IsRetired;
         Retire(entry);
-        if (wasCurrent && entry.Worker.Key is { } key)
-            _leaving[key] = entry;
         foreach (IWorkerUser user in entry.Users)
-            user.Evict(isUrgent: true);
+            user.Evict();
         StopIfAbandoned(entry);
     }
 
@@ -475,7 +451,7 @@ internal sealed class WorkerPool(
     private static void MoveOut(Entry entry)
     {
         foreach (IWorkerUser user in entry.Users.Where(user => !user.IsPinned))
-            user.Evict(isUrgent: false);
+            user.Evict();
     }
 
     private static void StopIfAbandoned(Entry entry)
@@ -539,12 +515,8 @@ internal sealed class WorkerPool(
     private void Retire(Entry entry)
     {
         entry.IsRetired = true;
-        if (entry.Worker.Key is not { } key)
-            return;
-        if (_current.GetValueOrDefault(key) == entry)
+        if (entry.Worker.Key is { } key && _current.GetValueOrDefault(key) == entry)
             _current.Remove(key);
-        if (_leaving.GetValueOrDefault(key) == entry)
-            _leaving.Remove(key);
     }
 
     private void Maintain(Entry entry, long now)

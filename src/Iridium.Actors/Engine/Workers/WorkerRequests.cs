@@ -59,7 +59,7 @@ internal static class WorkerRequests
         cancellationToken.ThrowIfCancellationRequested();
         var user = new RequestUser();
         var answered = new TaskCompletionSource<WorkerResponse>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Worker worker = pool.AcquireLeaving(key, user) ?? pool.Acquire(key, user);
+        Worker worker = pool.Acquire(key, user);
         // Until the worker is ready, a cancellation need not wait for its answer.
         Task started = Task.WhenAny(worker.Ready, worker.Lost);
         await started.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -138,7 +138,7 @@ internal static class WorkerRequests
 
         public void OnReady() { }
 
-        public void Evict(bool isUrgent) { }
+        public void Evict() { }
 
         public void OnLost(WorkerLost lost) { }
     }

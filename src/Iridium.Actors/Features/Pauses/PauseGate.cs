@@ -27,6 +27,8 @@ internal sealed class PauseGate(Tenant tenant, string deployment)
         }
     }
 
+    public bool IsDisabled => tenant.StateOf(deployment) == DeploymentState.Disabled;
+
     /// <summary>
     /// Whether the activation must leave now. It waits for its host functions, because an interrupted one would run
     /// again after the pause. A disabled program never continues.
@@ -36,8 +38,7 @@ internal sealed class PauseGate(Tenant tenant, string deployment)
         get
         {
             lock (_lock)
-                return IsClosed
-                    && (_started is not { Count: > 0 } || tenant.StateOf(deployment) == DeploymentState.Disabled);
+                return IsClosed && (_started is not { Count: > 0 } || IsDisabled);
         }
     }
 

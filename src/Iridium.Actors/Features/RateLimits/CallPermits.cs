@@ -140,6 +140,16 @@ internal sealed class CallPermits(
         return node.PauseAsync(Tenant, new PauseLimit(_limit, duration < MaxPause ? duration : MaxPause, isOfTenant));
     }
 
+    /// <summary>Ends the attempt. Its slot stays taken for as long as its outcome waits for a worker.</summary>
+    /// <remarks>Otherwise all the tenant's queued calls would run meanwhile, and their results pile up.</remarks>
+    public async Task ReleaseAsync()
+    {
+        ReturnPermit();
+        if (activation.Parking is { } parking)
+            await parking.Task.ConfigureAwait(false);
+        _slot?.Dispose();
+    }
+
     public void Dispose()
     {
         _slot?.Dispose();

@@ -67,6 +67,9 @@ internal sealed class HostCallBroker(
     /// <summary>The timer that fires next, unless the program is ending.</summary>
     public ScheduledCall? NextTimer => Schedule.NextTimer is { } timer && Ending.Allows(timer) ? timer : null;
 
+    /// <summary>The host calls that <see cref="Resume"/> does not repeat, because their outcomes will arrive.</summary>
+    public HashSet<long> Running => field ??= [];
+
     /// <summary>Whether the next host function raises an exception instead of being called.</summary>
     public bool SkipsHostCall { get; set; }
 
@@ -176,8 +179,11 @@ internal sealed class HostCallBroker(
         if (Pending is not null)
             Request = machine!.Calls!.ReadHostCall(machine.Limits.PayloadBytes);
         // A pending call may have been decided, or may have lost its row in an import or a restore.
-        if (Pending is { Deferred: > 0 })
-            Pending.Deadline = 0;
+        bool isRunning = Pending is not null && Running.Contains(machine!.HostCalls + 1);
+        if (Pending is { Deferred: > 0 } || isRunning)
+            Pending!.Deadline = 0;
+        // The worker that the program has left may have been told of a decision.
+        _decidedInFlight = Running.Count > 0 ? [.. Running] : null;
         // Messages must leave in the order of their numbers.
         List<(long Number, Action Emit)> effects = [];
         foreach (ScheduledCall message in Schedule.Outgoing)
@@ -185,11 +191,11 @@ internal sealed class HostCallBroker(
         foreach (Operation call in Operations.PythonCalls)
             effects.Add((call.Message, () => Operations.Emit(call, Acknowledged, isRepeated: true)));
         long blocking = Request is HostCallRequest.Call ? Pending!.Message : long.MaxValue;
-        if (Pending is not null)
+        if (Pending is not null && !isRunning)
             effects.Add((blocking, () => EmitPending(machine!, isRepeated: true)));
         foreach ((_, Action emit) in effects.OrderBy(effect => effect.Number))
             emit();
-        Operations.ResumeFunctions();
+        Operations.ResumeFunctions(Running);
     }
 
     /// <summary>

@@ -135,11 +135,12 @@ internal sealed class Operations(
     }
 
     /// <summary>Repeats the host functions that an earlier activation had in flight, or pending.</summary>
-    public void ResumeFunctions()
+    /// <param name="running">Those that are not repeated. The journal does not show that a retry has begun.</param>
+    public void ResumeFunctions(IReadOnlySet<long> running)
     {
-        foreach (Operation deferred in _inFlight.Values.Where(operation => operation.IsDeferred))
-            SetRetry(deferred, 0);
-        foreach (Operation operation in Functions)
+        foreach (Operation attempted in _inFlight.Values.Where(one => one.IsDeferred || running.Contains(one.Number)))
+            SetRetry(attempted, 0);
+        foreach (Operation operation in Functions.Where(one => !running.Contains(one.Number)))
             Emit(operation);
     }
 

@@ -44,48 +44,34 @@ public sealed class PassivatorTests
     }
 
     [Fact]
-    public void An_evicted_program_gets_one_timeout_for_its_host_functions_and_starts_no_more()
+    public void A_program_that_only_waits_for_a_host_function_is_parked_at_once_and_defers_no_call()
     {
-        _test.World.Answers["IsInHostFunction"] = true;
-        _passivator.TryEvict(isUrgent: true);
-        Assert.False(_passivator.DefersCalls);
+        _test.World.Answers["IsInHostFunction"] = _test.World.Answers["HasCallsInFlight"] = true;
+        _passivator.TryEvict();
 
-        Assert.False(_passivator.CheckEviction());
-        Assert.True(_passivator.DefersCalls);
-        _test.World.Advance(_test.Node.Options.Limits.HostCallTimeout);
-        Assert.True(_passivator.CheckEviction());
+        Assert.True(_passivator.IsReadyForEviction);
+        Assert.True(_passivator.TryBeginParking());
+        Assert.False(_passivator.ContinueParking());
+        Assert.Equal(CommitRule.Shutdown, _test.World.Calls<Step>("Send")[^1].Commit);
+        Assert.Equal((false, 0), (_passivator.DefersCalls, _test.World.Count("StopCalls")));
     }
 
     [Fact]
-    public void An_eviction_waits_as_long_as_an_HTTP_request_can_take()
+    public void The_outcome_of_a_host_function_restarts_the_idle_time_of_a_program_that_waits_for_another()
     {
         _test.World.Answers["IsInHostFunction"] = true;
-        _test.World.Answers["IsInHttpRequest"] = true;
-        _passivator.TryEvict(isUrgent: true);
-        Assert.False(_passivator.CheckEviction());
+        _test.World.Advance(_test.Node.Options.Node.PassivateAfter);
 
-        _test.World.Advance(TimeSpan.FromMinutes(4));
-        Assert.False(_passivator.CheckEviction());
-        _test.World.Advance(TimeSpan.FromMinutes(1));
-        Assert.True(_passivator.CheckEviction());
-    }
-
-    [Fact]
-    public void A_program_in_a_host_function_keeps_running_until_its_room_is_needed()
-    {
-        _test.World.Answers["IsInHostFunction"] = true;
-
-        _passivator.TryEvict(isUrgent: false);
-        Assert.Equal((false, false), (_passivator.CheckEviction(), _passivator.DefersCalls));
-        _passivator.TryEvict(isUrgent: true);
-        Assert.Equal((false, true), (_passivator.CheckEviction(), _passivator.DefersCalls));
+        Assert.True(_passivator.CheckIdle());
+        _passivator.NoteOutcome();
+        Assert.False(_passivator.CheckIdle());
     }
 
     [Fact]
     public void Neither_an_eviction_nor_memory_pressure_interrupts_a_replay()
     {
         _test.StepTo(new ProgramState { IsRecovering = true });
-        _passivator.TryEvict(isUrgent: true);
+        _passivator.TryEvict();
 
         Assert.False(_passivator.CheckEviction());
         Assert.True(_passivator.TryDecline(Passivation.Pressure));

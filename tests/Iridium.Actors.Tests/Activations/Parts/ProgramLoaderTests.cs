@@ -10,13 +10,13 @@ public sealed class ProgramLoaderTests
     {
         var test = new TestActivation();
         test.World.Answers["TakeSeat"] = false;
-        test.Loader.Load(null);
+        test.Loader.Load();
         Assert.Equal(0, test.World.Count("Load"));
         Assert.Equal("waiting for a worker", test.Activation.Description.Detail);
 
         test.World.Answers["TakeSeat"] = true;
-        test.Loader.Load(null);
-        test.Loader.Load(null);
+        test.Loader.Load();
+        test.Loader.Load();
 
         Assert.Equal(1, test.World.Count("Load"));
     }
@@ -26,7 +26,7 @@ public sealed class ProgramLoaderTests
     {
         var test = new TestActivation(isNew: true);
 
-        Assert.True(test.Loader.Load(null));
+        Assert.True(test.Loader.Load());
         Assert.Equal(0, test.World.Count("Load"));
     }
 
@@ -34,7 +34,7 @@ public sealed class ProgramLoaderTests
     public void A_suspect_waits_for_its_turn_and_claims_its_row_before_the_replay()
     {
         var test = new TestActivation(crashes: TestActivation.Suspect);
-        test.Loader.Load(null);
+        test.Loader.Load();
         Assert.Equal((1, 0), (test.World.Count("TakeTurn"), test.World.Count("Load")));
 
         test.Loader.LoadOnProbation(group: 1);

@@ -18,7 +18,7 @@ public class RecordingHost : DispatchProxy
             ["HasLease"] = true,
             ["HasCallsInFlight"] = false,
             ["IsInHostFunction"] = false,
-            ["IsInHttpRequest"] = false,
+            ["RunningCalls"] = Array.Empty<long>(),
             ["HasRoomToRun"] = true,
             ["TakeSeat"] = true,
             ["FindLimit"] = null,

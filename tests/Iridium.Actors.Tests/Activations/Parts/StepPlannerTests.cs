@@ -65,19 +65,6 @@ public sealed class StepPlannerTests
         Assert.Equal([TimeSpan.FromSeconds(3)], _test.World.Calls<TimeSpan>("StartTimer", 1));
     }
 
-    [Fact]
-    public void A_program_whose_calls_are_held_neither_computes_nor_fires_timers()
-    {
-        _test.StepTo(TestActivation.Computing);
-        _planner.IsLeaving = true;
-        Assert.Null(Plan());
-
-        _test.Row.RequireWrite();
-        Step step = Plan()!;
-
-        Assert.Equal((Pace.Paused, false), (step.Pace, step.FiresTimers));
-    }
-
     private Step? Plan()
     {
         _planner.SendIfDue([], mayGoLive: true);

@@ -21,6 +21,7 @@ internal sealed record Scenario(string Name, Func<ScenarioRun, Task<string[]>> P
         .. OutageScenarios.All,
         .. ScaleScenarios.All,
         .. UpkeepScenarios.All,
+        .. ParkingScenarios.All,
     ];
 
     /// <summary>Whether it also runs with passivation and crashes. One that counts work does not.</summary>

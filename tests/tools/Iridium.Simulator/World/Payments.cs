@@ -21,6 +21,9 @@ internal sealed class Payments(Simulation world)
     /// <summary>The items in alphabetical order, for charges that are concurrent.</summary>
     public string Sorted => string.Join(" ", _keys.Keys.Order(StringComparer.Ordinal));
 
+    /// <summary>The item of each start of <c>host.slow</c> and <c>host.slow_retry</c>.</summary>
+    public List<string> SlowStarts { get; } = [];
+
     public bool Has(string item) => _keys.ContainsKey(item);
 
     public void AddTo(HostFunctions functions, SimulatedNode node)
@@ -35,6 +38,26 @@ internal sealed class Payments(Simulation world)
             },
             new HostFunctionOptions { Retry = new RetryPolicy() }
         );
+        functions.Add("slow", WaitAsync, new HostFunctionOptions { IsAtMostOnce = true });
+        functions.Add(
+            "slow_retry",
+            (string item, double seconds, CancellationToken cancelled) =>
+            {
+                if (SlowStarts.Contains(item))
+                    return WaitAsync(item, seconds, cancelled);
+                SlowStarts.Add(item);
+                throw new IOException("the connection was reset");
+            },
+            new HostFunctionOptions { Retry = new RetryPolicy() }
+        );
+
+        async Task<string> WaitAsync(string item, double seconds, CancellationToken cancelled)
+        {
+            world.Log.Write($"{node}", $"starts {item}");
+            SlowStarts.Add(item);
+            await Task.Delay(TimeSpan.FromSeconds(seconds), node.Process, cancelled);
+            return item;
+        }
     }
 
     private async Task<int> ChargeAsync(SimulatedNode node, IdempotencyKey key, string item)

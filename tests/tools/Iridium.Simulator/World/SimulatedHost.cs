@@ -14,7 +14,16 @@ internal sealed class SimulatedHost(Simulation world)
     private string? _poison;
 
     public static ImmutableArray<string> FunctionNames { get; } =
-    ["host.charge", "host.crm", "host.effect", "host.flaky", "host.refund", "host.report"];
+    [
+        "host.charge",
+        "host.crm",
+        "host.effect",
+        "host.flaky",
+        "host.refund",
+        "host.report",
+        "host.slow",
+        "host.slow_retry",
+    ];
 
     public Payments Payments { get; } = new(world);
 

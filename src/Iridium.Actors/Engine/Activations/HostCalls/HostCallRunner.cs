@@ -4,7 +4,6 @@ using Iridium.Actors.Engine.Routing;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Tenants;
 using Iridium.Palladium.Exchange;
-using Iridium.Palladium.Library.Modules.Programs;
 
 namespace Iridium.Actors.Engine.Activations;
 
@@ -48,13 +47,15 @@ internal sealed class HostCallRunner(
         );
     private long _waitingResultBytes;
     private long _sentResultBytes;
+    private long _latestMessage;
+    private long _latestBeforeParking;
 
     /// <summary>The memory that the calls in flight hold in the node.</summary>
     public long Bytes { get; private set; }
 
     public bool IsInHostFunction => _functions.Count > 0;
 
-    public bool IsInHttpRequest => _functions.Values.Any(call => call.Name == HttpLibrary.SendFunction);
+    public long[] Running => [.. _callBytes.Keys];
 
     private ProgramId Id => activation.Id;
 
@@ -122,6 +123,10 @@ internal sealed class HostCallRunner(
     /// <param name="traceParent">Empty if the call that sends is not traced.</param>
     public void Send(ProgramEffect.Send send, string traceParent)
     {
+        // A program that returns to a worker repeats its messages, which are still in flight or have their outcomes.
+        if (send.Number <= _latestBeforeParking)
+            return;
+        _latestMessage = Math.Max(_latestMessage, send.Number);
         Invoke invoke = send.Invoke with
         {
             IsFromNamedProgram = activation.IsNamed,
@@ -154,6 +159,8 @@ internal sealed class HostCallRunner(
                 : new StepInput.MessageCompleted(send.Number, response)
         );
     }
+
+    public void Park() => _latestBeforeParking = _latestMessage;
 
     /// <inheritdoc cref="IIntakeHost.AskAgain"/>
     public void AskAgain(long number)

@@ -70,7 +70,7 @@ internal sealed class HostFunctionCaller(
         }
         finally
         {
-            _ = ReleaseAfterAsync(running, permits.Dispose);
+            _ = ReleaseAfterAsync(running, () => _ = permits.ReleaseAsync());
         }
         Telemetry.EndHostCall(span, program.Tenant, function.Name, began, result.Type);
         return result;

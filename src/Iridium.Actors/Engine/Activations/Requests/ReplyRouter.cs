@@ -113,6 +113,18 @@ internal sealed class ReplyRouter(Activation activation, IReplyHost host)
     public void Dismiss()
     {
         activation.IsEnding = true;
+        AskForRepetitions();
+    }
+
+    /// <summary>Has everyone repeat their requests, because the program has left the worker that had them.</summary>
+    public void Forget()
+    {
+        _requesters.TakeAll();
+        AskForRepetitions();
+    }
+
+    private void AskForRepetitions()
+    {
         foreach (object address in _addresses)
             host.Tell(address, new Deactivated(activation.Id));
         _addresses.Clear();

@@ -41,6 +41,17 @@ internal sealed class StepChannel(
             Check.NoteLoaded(stored);
     }
 
+    /// <summary>Notes that a parked program needs a worker again, where it begins with a replay.</summary>
+    public void Unpark() =>
+        Program = new ProgramState
+        {
+            IsRecovering = true,
+            CanRun = true,
+            Fuel = Program!.Fuel,
+            Calls = Program.Calls,
+            LiveBytes = Program.LiveBytes,
+        };
+
     /// <summary>Returns a step with everything that the worker has not been told yet.</summary>
     /// <param name="isLast">Whether the step only hands the program over.</param>
     public Step Next(bool isLast = false) =>

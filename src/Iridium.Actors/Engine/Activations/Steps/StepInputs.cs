@@ -33,6 +33,9 @@ internal sealed class StepInputs(Activation activation)
     {
         _opening = opening;
         _sentLimits = opening.Limits;
+        // These were for the worker that a parked program has left.
+        _seenOffer = null;
+        HasConfirmation = false;
     }
 
     public void Add(StepInput input) => _inputs.Add(input);

@@ -34,12 +34,6 @@ internal sealed class StepPlanner(
     /// <summary>Whether something has held back the latest step.</summary>
     public bool IsHeldBack => _pacer.Pause is not null;
 
-    /// <summary>
-    /// Whether the program's calls are left to its next activation. It then only records results, or it could time out
-    /// on a call that has never been made.
-    /// </summary>
-    public bool IsLeaving { get; set; }
-
     public void NoteRequest(Request request)
     {
         // A repeated call may be what crashed another node. It must not run before the catalog shows that this program
@@ -91,7 +85,7 @@ internal sealed class StepPlanner(
         _pacer.Pause = null;
         if (!hasNews && !canRun)
             return;
-        Pace pace = IsLeaving ? Pace.Paused : _pacer.Choose(steps.Program, output.Subscriptions);
+        Pace pace = activation.IsPaused ? Pace.ReplayOnly : _pacer.Choose(steps.Program, output.Subscriptions);
         if (!hasNews && pace < (steps.IsLive ? Pace.Running : Pace.ReplayOnly))
             return;
         bool needsPermit = IsCausedByPrograms(requests);
@@ -103,7 +97,7 @@ internal sealed class StepPlanner(
                 Pace = pace,
                 // A tenant's rate of fuel is checked between steps.
                 Slices = activation.Tenant.FuelRate is null ? SlicesPerStep : 1,
-                FiresTimers = !IsLeaving && !activation.Tenant.IsSuspended,
+                FiresTimers = !activation.IsPaused && !activation.Tenant.IsSuspended,
                 HoldsSchedules = pace != Pace.Running && host.FindLimit() is not null,
                 IsOvergrown =
                     activation.IsNamed
@@ -123,7 +117,7 @@ internal sealed class StepPlanner(
     public void SetTimers()
     {
         ProgramState program = steps.Program!;
-        if (!steps.IsInFlight && !IsLeaving && !activation.Tenant.IsSuspended && program.NextWakeUp is { } due)
+        if (!steps.IsInFlight && !activation.Tenant.IsSuspended && program.NextWakeUp is { } due)
         {
             // A schedule stays due while a limit holds it back. Limits follow the node's clock, not the programs'.
             if (due <= host.Now && host.FindLimit()?.Retry is { } heldFor)

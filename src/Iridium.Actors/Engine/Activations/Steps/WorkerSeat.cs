@@ -40,20 +40,16 @@ internal sealed class WorkerSeat(Activation activation, WorkerPool pool, Request
     public bool IsInWrongWorker => _worker is not null && _worker.Key != activation.Tenant.ProgramsWorker;
 
     /// <inheritdoc cref="ILoaderHost.TakeSeat"/>
-    public bool Take(bool isCallee)
+    public bool Take()
     {
         _worker ??= pool.Acquire(activation.Tenant.ProgramsWorker, this);
-        if (isCallee && !_worker.Ready.IsCompleted && pool.AcquireLeaving(_worker.Key!, this) is { } leaving)
-        {
-            pool.Release(_worker, this);
-            _worker = leaving;
-        }
         // A worker that has failed to start says so in its answer to the first step.
         return _worker.Ready.IsCompleted || _worker.Lost.IsCompleted;
     }
 
     public void Send(Step step)
     {
+        activation.Parking?.TrySetResult();
         activation.IsInSharedWorker = _worker!.Key!.Kind == IsolationKind.Shared;
         _handler ??= OnAnswer;
         // Nothing that runs in the node's own process can be blamed for ending a worker.
@@ -98,21 +94,35 @@ internal sealed class WorkerSeat(Activation activation, WorkerPool pool, Request
 
     public void OnReady() => actor.Tell(new ActivationCommand.Continue(), ActorRefs.NoSender);
 
-    public void Evict(bool isUrgent) => actor.Tell(new ActivationCommand.Evict(isUrgent), ActorRefs.NoSender);
+    public void Evict() => actor.Tell(new ActivationCommand.Evict(), ActorRefs.NoSender);
 
     public void OnLost(WorkerLost lost) => actor.Tell(lost, ActorRefs.NoSender);
 
+    /// <inheritdoc cref="IActivationHost.LeaveSeat"/>
+    public void Park()
+    {
+        activation.Parking = new TaskCompletionSource();
+        Leave();
+    }
+
     public void Dispose()
+    {
+        _isDisposed = true;
+        activation.Parking?.TrySetResult();
+        Leave();
+    }
+
+    private void Leave()
     {
         if (_worker is null)
             return;
-        _isDisposed = true;
         ReleasePermit();
         // Either this sees an answer that arrives now, or that answer sees the flag.
         Interlocked.MemoryBarrier();
         ReleaseAnswers();
         _worker.Notify(new WorkerNotice.Close(activation.Number));
         pool.Release(_worker, this);
+        _worker = null;
     }
 
     private void ReleasePermit()
