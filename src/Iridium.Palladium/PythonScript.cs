@@ -38,6 +38,9 @@ public sealed class PythonScript
 
     internal ImmutableArray<ConnectionUse> Connections { get; }
 
+    /// <inheritdoc cref="CompileBudget.Steps"/>
+    internal long Steps { get; private init; }
+
     internal HostFunctions? Host { get; }
 
     /// <exception cref="InvalidScriptException">The script has <see cref="Errors"/>.</exception>
@@ -101,10 +104,10 @@ public sealed class PythonScript
     {
         files ??= ProgramFiles.Empty;
         bool isInFind = false;
+        var budget = new CompileBudget(cancellationToken);
         Compilation made;
         try
         {
-            var budget = new CompileBudget(cancellationToken);
             SourceText source = budget.Admit(text, file);
             made = new ProgramCompiler(Find, files, budget).Compile(source, shape, tests, host);
         }
@@ -121,7 +124,7 @@ public sealed class PythonScript
         }
         if (made.Image is { } image)
             made = made with { Image = ImageFormat.Attach(image, files) };
-        return new PythonScript(made, file, host);
+        return new PythonScript(made, file, host) { Steps = budget.Steps };
 
         PythonModule? Find(string name)
         {

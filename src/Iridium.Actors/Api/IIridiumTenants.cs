@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace Iridium.Actors;
 
 /// <summary>
@@ -221,7 +223,7 @@ public sealed record TenantLimits
     }
 }
 
-/// <summary>What a tenant has used. Replay is not counted.</summary>
+/// <summary>What a tenant has used. The replay that recovers a program is not counted.</summary>
 public sealed record TenantUsage
 {
     /// <summary>The number of named programs that exist.</summary>
@@ -230,7 +232,7 @@ public sealed record TenantUsage
     /// <summary>The number of calls that have completed, including timers.</summary>
     public long Calls { get; init; }
 
-    /// <summary>The fuel that its programs have used.</summary>
+    /// <summary>The fuel of its programs and queries, and of compiling, trying and debugging its code.</summary>
     public long Fuel { get; init; }
 
     /// <summary>The bytes that count toward <see cref="TenantLimits.MaxStoredBytes"/>, as of the last count.</summary>
@@ -238,6 +240,26 @@ public sealed record TenantUsage
 
     /// <summary>The bytes that count toward <see cref="TenantLimits.MaxHistoryBytes"/>, as of the last count.</summary>
     public long HistoryBytes { get; init; }
+
+    /// <summary>The calls and the fuel of each deployment, including deleted ones, ordered by name.</summary>
+    public ImmutableArray<DeploymentUsage> Deployments { get; init; } = [];
+}
+
+/// <summary>The part of a <see cref="TenantUsage"/> that one deployment has caused.</summary>
+/// <param name="Deployment">Its name; empty for work that belongs to none, such as an unnamed script.</param>
+/// <param name="Calls">The number of calls that have completed, including timers.</param>
+/// <param name="Fuel">The fuel, including that of its queries, plans and debugging.</param>
+public sealed record DeploymentUsage(string Deployment, long Calls, long Fuel)
+{
+    /// <summary>Adds up the parts of each deployment, and leaves out those that have used nothing.</summary>
+    internal static DeploymentUsage[] Sum(IEnumerable<DeploymentUsage> parts) =>
+        [
+            .. parts
+                .Where(part => part is not { Calls: 0, Fuel: 0 })
+                .GroupBy(part => part.Deployment)
+                .Select(same => new DeploymentUsage(same.Key, same.Sum(one => one.Calls), same.Sum(one => one.Fuel)))
+                .OrderBy(sum => sum.Deployment, StringComparer.Ordinal),
+        ];
 }
 
 /// <summary>

@@ -217,6 +217,7 @@ internal sealed class ClientContext(
     /// <exception cref="ArgumentMismatchException">The arguments do not match.</exception>
     public async Task<byte[]> BindAsync(
         string tenant,
+        string deployment,
         Blob image,
         string function,
         JsonArguments arguments,
@@ -224,10 +225,9 @@ internal sealed class ClientContext(
     )
     {
         NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
-        TenantTools worker = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
+        TenantTools worker = await node.ToolsOfAsync(tenant, deployment).ConfigureAwait(false);
         var request = new BindArguments(image, function, arguments.Utf8, options.Limits.MaxPayloadBytes);
         ArgumentsBound bound = await worker.AskAsync<ArgumentsBound>(request, cancellationToken).ConfigureAwait(false);
-        node.Tenants[tenant].FuelRate?.Spend(Math.Clamp(bound.Fuel, 0, StepCheck.MaxIncrease));
         return bound.Failure is { } failure ? throw failure.ToException() : bound.Arguments;
     }
 

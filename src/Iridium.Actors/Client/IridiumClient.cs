@@ -197,7 +197,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     /// <param name="cancellationToken">Cancels the compilation.</param>
     /// <returns>The image or the errors. Invalid source causes no exception.</returns>
     public Task<CompilationResult> CompileAsync(ProgramSource source, CancellationToken cancellationToken = default) =>
-        CompileAsync(source, new Grants(), cancellationToken);
+        CompileWithAsync(deployment: "", source, new Grants(), cancellationToken);
 
     /// <summary>Compiles a version of a deployment, with the grants that it will have.</summary>
     public async Task<CompilationResult> CompileAsync(
@@ -217,7 +217,8 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         {
             // The deploy can replace what is damaged, and the node enforces the grants either way.
         }
-        return await CompileAsync(source, grants ?? new Grants(), cancellationToken).ConfigureAwait(false);
+        return await CompileWithAsync(deployment, source, grants ?? new Grants(), cancellationToken)
+            .ConfigureAwait(false);
     }
 
     public async Task<HostFunctions> GetGrantedAsync(Grants grants, CancellationToken cancellationToken)
@@ -227,7 +228,8 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return await node.Hosts.GetGrantedAsync(owner, grants).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task<CompilationResult> CompileAsync(
+    private async Task<CompilationResult> CompileWithAsync(
+        string deployment,
         ProgramSource source,
         Grants grants,
         CancellationToken cancellationToken
@@ -235,7 +237,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     {
         ProgramSource.Validate(source);
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
-        TenantTools tools = Compiler ?? await node.ToolsOfAsync(tenant).ConfigureAwait(false);
+        TenantTools tools = Compiler ?? await node.ToolsOfAsync(tenant, deployment).ConfigureAwait(false);
         HostFunctions host = await GetGrantedAsync(grants, cancellationToken).ConfigureAwait(false);
         CompilationResult compiled = await tools.CompileAsync(source, host, cancellationToken).ConfigureAwait(false);
         if (compiled.Connections.IsEmpty)
@@ -331,10 +333,8 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         long logged = await queries.CountLoggedAsync(copy.Events).WaitAsync(cancellationToken).ConfigureAwait(false);
         if ((copy.TenantId is not null && copy.TenantId != tenantId) || logged < copy.Events.Length)
             return null;
-        Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
         var history = new RemoteHistory(
-            node,
-            owner,
+            await node.ToolsOfAsync(tenant, copy.Journal.Id.Deployment).ConfigureAwait(false),
             () => Task.FromResult(copy.Journal),
             Random.Shared.NextInt64(),
             reached: 0

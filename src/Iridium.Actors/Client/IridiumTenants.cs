@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Iridium.Actors.Engine.Node;
@@ -281,16 +282,20 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
         CancellationToken cancellationToken
     )
     {
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        var rows = await store.Tenants.ListUsageAsync(stored.Name).WaitAsync(cancellationToken).ConfigureAwait(false);
         Usage unrecorded = await ReadUnrecordedAsync(stored.Name, context.Options.Node.ListTimeout, cancellationToken)
             .ConfigureAwait(false);
+        DeploymentUsage[] used = DeploymentUsage.Sum(rows.Concat(unrecorded.Deployments));
         return stored with
         {
             EffectiveLimits = Tenant.EffectiveLimitsOf(stored.Name, stored.Limits, context.Options),
             Requests = unrecorded.Requests!,
             Usage = stored.Usage with
             {
-                Calls = stored.Usage.Calls + unrecorded.Calls,
-                Fuel = stored.Usage.Fuel + unrecorded.Fuel,
+                Calls = used.Sum(one => one.Calls),
+                Fuel = used.Sum(one => one.Fuel),
+                Deployments = used.ToImmutableArray(),
             },
         };
     }
@@ -301,7 +306,7 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
             .GatherAsync<Usage>(tenant, new GetUsage(), timeout, cancellationToken)
             .ConfigureAwait(false);
         RequestUsage[] requests = [.. parts.Select(usage => usage.Requests).OfType<RequestUsage>()];
-        return new Usage(Calls: parts.Sum(usage => usage.Calls), Fuel: parts.Sum(usage => usage.Fuel))
+        return new Usage([.. parts.SelectMany(usage => usage.Deployments)])
         {
             Requests = new RequestUsage
             {

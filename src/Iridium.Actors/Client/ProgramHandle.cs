@@ -212,10 +212,8 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         long reached = (await DescribeAsync(cancellationToken).ConfigureAwait(false)).Fuel;
         try
         {
-            Tenant tenant = await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false);
             var history = new RemoteHistory(
-                node,
-                tenant,
+                await node.ToolsOfAsync(id.Tenant, record.Origin.Deployment).ConfigureAwait(false),
                 () => new HistoryLoader(node, record).LoadAsync(),
                 record.Instance,
                 reached

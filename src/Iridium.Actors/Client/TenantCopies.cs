@@ -1,8 +1,7 @@
-using Iridium.Actors.Engine.Activations;
-using Iridium.Actors.Engine.Diagnostics;
 using Iridium.Actors.Engine.Node;
-using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Tenants;
+using Iridium.Runtime.Backtests;
+using Iridium.Runtime.Retries;
 
 namespace Iridium.Actors.Client;
 
@@ -10,16 +9,17 @@ namespace Iridium.Actors.Client;
 /// Has a tenant's worker run copies of programs, for a plan, a retry or a trial of a call. They run when the tenant has
 /// the fuel and the memory, as a program would, and the tenant pays for them.
 /// </summary>
-internal sealed class TenantCopies(string tenant, ClientContext context, CancellationToken cancellationToken)
+internal sealed class TenantCopies(
+    string tenant,
+    string deployment,
+    ClientContext context,
+    CancellationToken cancellationToken
+)
 {
-    private long _fuel;
-    private long _unrecordedFuel;
+    private TenantTools? _tools;
 
-    /// <summary>All that has been charged.</summary>
-    public long Fuel => Interlocked.Read(ref _fuel);
-
-    /// <summary>Whether the owner calls <see cref="RecordUsageAsync"/> itself, once for many requests.</summary>
-    public bool DefersUsage { get; init; }
+    /// <inheritdoc cref="TenantTools.Fuel"/>
+    public long Fuel => _tools?.Fuel ?? 0;
 
     /// <summary>The failure of a request that has not got its memory within the timeout of a call.</summary>
     public Func<Exception> NoMemory { get; init; } =
@@ -27,13 +27,13 @@ internal sealed class TenantCopies(string tenant, ClientContext context, Cancell
 
     /// <summary>Makes a request that copies no stored program, and so reserves no memory.</summary>
     public Task<T> AskAsync<T>(Func<RecordedLimits, WorkerRequest> request)
-        where T : CopyResponse => AskAsync<T>(bytes: null, limits => Task.FromResult(request(limits)));
+        where T : WorkerResponse => AskAsync<T>(bytes: null, limits => Task.FromResult(request(limits)));
 
-    /// <param name="bytes">The memory that the worker's copies need; null to reserve none.</param>
+    /// <param name="bytes">The memory of the worker's copies, without their histories; null to reserve none.</param>
     /// <param name="prepare">Makes the request, in its turn. It gets the limits of the tenant's programs.</param>
     /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
     public async Task<T> AskAsync<T>(long? bytes, Func<RecordedLimits, Task<WorkerRequest>> prepare)
-        where T : CopyResponse
+        where T : WorkerResponse
     {
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
@@ -46,58 +46,50 @@ internal sealed class TenantCopies(string tenant, ClientContext context, Cancell
         {
             IsCopy = true,
         };
+        _tools ??= new TenantTools(node.Workers, owner, deployment);
+        // The size of a history is known only when it has been read. Until then, no other request is admitted.
+        SemaphorePermit? reading = bytes is null
+            ? null
+            : await SemaphorePermit.TakeAsync(owner.HistoryRead, cancellationToken).ConfigureAwait(false);
         try
         {
             if (bytes is { } wanted && !node.Memory.TryAdmit(memory, wanted))
                 await WaitForMemoryAsync(granted.Task).ConfigureAwait(false);
-            CopyResponse answer = await new TenantTools(node.Workers, owner)
-                .AskAsync<CopyResponse>(() => prepare(owner.ProgramLimits), cancellationToken)
-                .ConfigureAwait(false);
-            // A worker can report any number.
-            answer = answer with { Fuel = Math.Clamp(answer.Fuel, 0, StepCheck.MaxIncrease) };
-            Charge(owner, answer.Fuel);
+            T answer = await _tools.AskAsync<T>(PrepareAsync, cancellationToken).ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
-            return answer as T ?? throw Impossible($"it answered with {answer.GetType().Name}");
+            return answer;
         }
         finally
         {
+            reading?.Dispose();
             node.Memory.Release(memory);
-            if (!DefersUsage)
-                await RecordUsageAsync().ConfigureAwait(false);
+        }
+
+        async Task<WorkerRequest> PrepareAsync()
+        {
+            WorkerRequest request = await prepare(owner.ProgramLimits).ConfigureAwait(false);
+            // The node holds each history, and so does the worker.
+            long total = memory.Bytes + 2 * HistoryBytesOf(request);
+            node.Memory.Update(memory, total, MemoryBudget.Activity.Pinned, isBlocked: false);
+            reading?.Dispose();
+            reading = null;
+            return request;
         }
     }
 
     public static ProgramRejectedException Impossible(string violation) =>
         new($"The worker's answer is impossible, so nothing was changed: {violation}.");
 
-    /// <summary>Charges work against the tenant's rate at once, and later as its usage.</summary>
-    public void Charge(Tenant owner, long fuel)
-    {
-        owner.FuelRate?.Spend(fuel);
-        // A backtest has two requests in flight.
-        Interlocked.Add(ref _unrecordedFuel, fuel);
-        Interlocked.Add(ref _fuel, fuel);
-    }
-
-    /// <summary>Adds the charged fuel to the tenant's usage. An outage must not replace the copies' outcome.</summary>
-    public async Task RecordUsageAsync()
-    {
-        long fuel = Interlocked.Exchange(ref _unrecordedFuel, 0);
-        if (fuel == 0)
-            return;
-        (NodeServices node, ProgramStore store) = await context
-            .GetStoreAsync(CancellationToken.None)
-            .ConfigureAwait(false);
-        try
+    private static long HistoryBytesOf(WorkerRequest request) =>
+        request switch
         {
-            await store.Tenants.AddUsageAsync(tenant, 0, fuel).ConfigureAwait(false);
-        }
-        catch (StoreUnavailableException unavailable)
-        {
-            // The write may have been committed, so repeating it could bill the fuel twice.
-            node.Logger.UsageNotRecorded(tenant, fuel, unavailable.Message);
-        }
-    }
+            ReadAnswers read => read.Programs.Sum(history => history.Bytes),
+            TryUpgrade trial => trial.History.Bytes,
+            TryCall trial => trial.History.Bytes,
+            TryRetry retry => retry.History.Bytes,
+            FindPast find => find.History.Bytes,
+            _ => 0,
+        };
 
     private async Task WaitForMemoryAsync(Task granted)
     {

@@ -59,6 +59,7 @@ internal static class TenantPage
             <div class="title"><h1><span class="muted">Tenant</span> {name}</h1>{status}</div>
             <div class="charts">{Each(charts, chart => chart.Render())}</div>
             <div class="columns"><div>{Card("Usage by day", DayTable(history, tenant.Usage), Muted("UTC"))}
+            {Card("Usage by deployment", DeploymentTable(tenant.Usage), Muted("Since the tenant was created"))}
             {Card("Grants", GrantFacts(tenant.Grants))}{Card("Secrets", SecretTable(secrets))}</div>
             <div>{Card("Limits", Limits(tenant))}{(visit.SeesCluster ? Workers(visit, tenant) : None)}</div></div>
             """;
@@ -96,6 +97,15 @@ internal static class TenantPage
         Html sum = $"Since the tenant was created: {Count(total.Calls, "call")} and {total.Fuel:N0} fuel.";
         return $"""{table}<footer class="muted">{sum} Fuel measures computation.</footer>""";
     }
+
+    private static Html DeploymentTable(TenantUsage usage) =>
+        Table(
+            usage.Deployments,
+            $"Nothing has been used yet.",
+            new("Deployment", used => used.Deployment is "" ? "(other)" : used.Deployment),
+            new("#Calls", used => used.Calls),
+            new("#Fuel", used => used.Fuel)
+        );
 
     private static Html Limits(TenantDescription tenant)
     {

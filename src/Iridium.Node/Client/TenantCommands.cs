@@ -59,6 +59,9 @@ internal static partial class TenantCommands
                 new ClientCommand("usage", "Show a tenant's usage by day", [name, since, interval], session =>
                     ShowUsageAsync(session, PathOf(session), session.Get(since), session.Get(interval))
                 ),
+                new ClientCommand("deployments", "Show what each of a tenant's deployments has used", [name], session =>
+                    ShowDeploymentsAsync(session, PathOf(session))
+                ),
                 new ClientCommand("limits", "Show or change a tenant's limits", [name, changes], session =>
                     ChangeLimitsAsync(session, PathOf(session), session.Get(changes) ?? [])
                 ),
@@ -126,6 +129,17 @@ internal static partial class TenantCommands
             ("STORED BYTES", row => $"{row.StoredBytes:N0}")
         );
     }
+
+    private static async Task ShowDeploymentsAsync(ClientSession session, string path) =>
+        await session.PrintTableAsync(
+            (await session.Api.GetAsync<TenantDescription>(path))
+                .Part<TenantUsage>(nameof(TenantDescription.Usage))
+                .Items<DeploymentUsage>(nameof(TenantUsage.Deployments)),
+            "The tenant has used nothing.",
+            ("DEPLOYMENT", row => row.Deployment is "" ? "(other)" : row.Deployment),
+            ("CALLS", row => $"{row.Calls:N0}"),
+            ("FUEL", row => $"{row.Fuel:N0}")
+        );
 
     private static async Task SetIsolationAsync(ClientSession session, string tenant, string isolation)
     {

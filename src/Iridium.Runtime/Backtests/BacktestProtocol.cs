@@ -8,7 +8,7 @@ internal sealed record ReadAnswers(ImmutableArray<RecordedHistory> Programs, Imm
     : WorkerRequest;
 
 /// <param name="Programs">Those of the first programs, and at least one.</param>
-internal sealed record AnswersRead(ImmutableArray<ProgramAnswers> Programs) : CopyResponse;
+internal sealed record AnswersRead(ImmutableArray<ProgramAnswers> Programs) : WorkerResponse;
 
 /// <summary>Feeds events to new instances of two versions. The answer is <see cref="BacktestRun"/>.</summary>
 /// <param name="Current">Null to run only the draft.</param>
@@ -21,4 +21,4 @@ internal sealed record RunBacktest(
 ) : WorkerRequest;
 
 /// <param name="Groups">The outcomes of the first groups, and at least one.</param>
-internal sealed record BacktestRun(ImmutableArray<GroupOutcome> Groups) : CopyResponse;
+internal sealed record BacktestRun(ImmutableArray<GroupOutcome> Groups) : WorkerResponse;

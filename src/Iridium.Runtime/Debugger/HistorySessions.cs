@@ -9,7 +9,7 @@ namespace Iridium.Runtime.Debugger;
 /// The histories that debuggers have open. Only the latest few are kept, because the node can open any of them again.
 /// It is thread-safe.
 /// </summary>
-internal sealed class HistorySessions(ImageCache images, IEngine engine)
+internal sealed class HistorySessions(ImageCache images)
 {
     /// <summary>Each holds a whole history and a heap, for which no memory is reserved.</summary>
     private const int MaxSessions = 4;
@@ -22,19 +22,20 @@ internal sealed class HistorySessions(ImageCache images, IEngine engine)
     /// <summary>Opens a history in this process, without a worker.</summary>
     /// <exception cref="InvalidDataException">The history cannot be read.</exception>
     public static IProgramHistory OpenHere(RecordedHistory history, long reached) =>
-        new HistorySessions(new ImageCache(), Interpreter.Instance).Load(history, reached, instance: 0);
+        new HistorySessions(new ImageCache()).Load(history, reached, instance: 0, Interpreter.Instance);
 
-    public HistoryMoved Open(OpenHistory request)
+    public HistoryMoved Open(OpenHistory request, CopyRunner copies)
     {
-        ProgramHistory history = Load(request.History, request.Reached, request.Instance);
+        var engine = new RequestEngine { Current = copies };
+        ProgramHistory history = Load(request.History, request.Reached, request.Instance, engine);
         if (request.Position is { } position && position != history.Position)
             history.GoTo(position);
-        Keep(new Session(request.Session, history));
+        Keep(new Session(request.Session, history, engine));
         return Describe(history);
     }
 
     /// <remarks>A session whose command fails is dropped, because its position is undefined.</remarks>
-    public WorkerResponse Use(UseHistory request, CancellationToken cancellationToken)
+    public WorkerResponse Use(UseHistory request, CopyRunner copies)
     {
         Session? session;
         lock (_sessions)
@@ -44,7 +45,7 @@ internal sealed class HistorySessions(ImageCache images, IEngine engine)
         }
         if (session is null)
             return new RequestFailed(RequestFailure.UnknownHistory, "The history is not open.");
-        WorkerResponse response = session.Run(request.Command, cancellationToken);
+        WorkerResponse response = session.Run(request.Command, copies);
         Keep(session);
         return response;
     }
@@ -67,7 +68,7 @@ internal sealed class HistorySessions(ImageCache images, IEngine engine)
         );
     }
 
-    private ProgramHistory Load(RecordedHistory history, long reached, long instance)
+    private ProgramHistory Load(RecordedHistory history, long reached, long instance, IEngine engine)
     {
         ProgramContext context = images.ContextOf(history) with { RepeatsBase = true };
         List<HistorySegment> segments = HistorySegment.Split(context, history.Stored);
@@ -88,7 +89,15 @@ internal sealed class HistorySessions(ImageCache images, IEngine engine)
         }
     }
 
-    private sealed class Session(long id, ProgramHistory history)
+    /// <summary>A history outlives the request that has opened it, and each request pays for its own replays.</summary>
+    private sealed class RequestEngine : IEngine
+    {
+        public required IEngine Current { get; set; }
+
+        public RunResult Run(Machine machine, long fuel, List<VmEffect> effects) => Current.Run(machine, fuel, effects);
+    }
+
+    private sealed class Session(long id, ProgramHistory history, RequestEngine engine)
     {
         private CancellationTokenSource _timelineCancellation = new();
         private IEnumerator<TimelineEntry>? _timeline;
@@ -96,8 +105,10 @@ internal sealed class HistorySessions(ImageCache images, IEngine engine)
 
         public long Id => id;
 
-        public WorkerResponse Run(HistoryCommand command, CancellationToken cancellationToken)
+        public WorkerResponse Run(HistoryCommand command, CopyRunner copies)
         {
+            engine.Current = copies;
+            CancellationToken cancellationToken = copies.Cancellation;
             bool hasArrived = true;
             VariableChange? change = null;
             switch (command)

@@ -130,7 +130,7 @@ internal sealed record RestingProgram(
     string Labels
 );
 
-internal abstract record RetryVerdict : CopyResponse
+internal abstract record RetryVerdict : WorkerResponse
 {
     /// <param name="Commit">Replaces the program's state.</param>
     /// <param name="Template">The hash of the template that the failed call began on.</param>

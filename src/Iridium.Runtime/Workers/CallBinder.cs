@@ -62,7 +62,7 @@ internal static class CallBinder
     )
     {
         if (Failed.RefuseInternal(function) is { } refusal)
-            return new ArgumentsBound([], refusal, Fuel: 0);
+            return new ArgumentsBound([], refusal);
         HintConverter? converter = null;
         try
         {
@@ -72,7 +72,7 @@ internal static class CallBinder
             PythonInterface code = image is null ? PythonInterface.Empty : images.InterfaceOf(image);
             byte[] bound = code.Bind(function, arguments, converter, link);
             return bound.Length <= maxBytes
-                ? new ArgumentsBound(bound, Failure: null, FuelPerStep * converter.Steps)
+                ? new ArgumentsBound(bound, Failure: null) { Fuel = FuelPerStep * converter.Steps }
                 : Refuse(
                     FailureKind.TooLarge,
                     $"The arguments are {bound.Length:N0} bytes; the limit is {maxBytes:N0} "
@@ -94,6 +94,6 @@ internal static class CallBinder
         }
 
         ArgumentsBound Refuse(FailureKind kind, string message) =>
-            new([], new Failed(kind, message), FuelPerStep * (converter?.Steps ?? 0));
+            new([], new Failed(kind, message)) { Fuel = FuelPerStep * (converter?.Steps ?? 0) };
     }
 }

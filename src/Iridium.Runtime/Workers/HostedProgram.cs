@@ -29,9 +29,6 @@ internal sealed class HostedProgram
     /// <summary>A step handles no further request once it has used this much fuel to bind arguments.</summary>
     private const int MaxBindingFuel = 1_000_000;
 
-    /// <summary>Less is not worth a notice in each step. The tenant pays for it as its worker's CPU time.</summary>
-    private const int MinReportedFuel = 1000;
-
     private readonly ProgramRuntime _runtime;
     private readonly ImageCache _images;
     private readonly IEngine _engine;
@@ -46,6 +43,7 @@ internal sealed class HostedProgram
     private OfferedVersion? _newOffer;
     private DateTimeOffset? _snapshotAt;
     private long _bindingFuel;
+    private long _queryFuel;
     private long _liveBytes;
     private long _tasksDescribedAt = -1;
     private ImmutableArray<ProgramTask> _tasks = [];
@@ -104,16 +102,14 @@ internal sealed class HostedProgram
                 _observer.Runs.NoteRunningCall();
         }
         int handled = 0;
+        _bindingFuel = _queryFuel = 0;
         if (_runtime.IsLive)
         {
             Apply(step);
-            _bindingFuel = 0;
             while (
                 handled < step.Requests.Length && TryHandle(step.Requests[handled], step, handled == 0 ? first : null)
             )
                 handled++;
-            if (_bindingFuel >= MinReportedFuel)
-                _observer.Note(new StepNotice.QueryRan(_bindingFuel));
             FireTimers(step);
             if (step.Pace == Pace.Running)
                 RunSlices(step);
@@ -125,7 +121,10 @@ internal sealed class HostedProgram
         ImmutableArray<ProgramEffect> effects = _results.Pass(_effects, step.Room);
         _effects.Clear();
         bool isLasting = commit?.Snapshot is not null || step.Commit >= CommitRule.Passivation;
-        return new StepResult(handled, commit, effects, _observer.TakeNotices(), StateAt(step.Now, isLasting));
+        return new StepResult(handled, commit, effects, _observer.TakeNotices(), StateAt(step.Now, isLasting))
+        {
+            Fuel = _bindingFuel + _queryFuel,
+        };
     }
 
     private void Replay(Step step)
@@ -351,8 +350,7 @@ internal sealed class HostedProgram
             if (_runtime.CanRun)
                 _queries?.CountSlice();
             RunSlice(Context.Options.SliceFuel, step.Now);
-            if (_queries?.RunSlice(step.Now) is > 0 and var fuel)
-                _observer.Note(new StepNotice.QueryRan(fuel));
+            _queryFuel += _queries?.RunSlice(step.Now) ?? 0;
             TakeEffects();
             bool isCommitDue = _runtime.IsLive && _runtime.NeedsCommit && step.Commit != CommitRule.Never;
             if (isCommitDue || _effects.Count > 0 || _runtime.Output.End > outputEnd)

@@ -55,7 +55,7 @@ internal sealed class RequestServer(ImageCache images, IEngine engine)
         _programs.Clear();
     }
 
-    private static RequestFailed FailureOf(Exception failure, bool isStep) =>
+    public static RequestFailed FailureOf(Exception failure, bool isStep) =>
         failure switch
         {
             OutOfMemoryException or { InnerException: OutOfMemoryException } => new(RequestFailure.OutOfMemory, ""),
@@ -77,7 +77,7 @@ internal sealed class RequestServer(ImageCache images, IEngine engine)
                 return program.Run(step);
             ArgumentsBound? first = BindCreatingCall(step);
             if (first is { Failure: { } mismatch })
-                return new CreationRefused(mismatch, first.Fuel);
+                return new CreationRefused(mismatch) { Fuel = first.Fuel };
             work.Slot.Program = new HostedProgram(step.Opening!, step.Now, images, engine);
             return work.Slot.Program.Run(step, first);
         }

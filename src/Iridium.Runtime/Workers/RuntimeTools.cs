@@ -22,8 +22,11 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
     /// <summary>One is enough to stop a deploy, and nobody reads more than this.</summary>
     private const int MaxUndefinedNames = 100;
 
+    /// <summary>The most steps that a compilation may take then cost as much as its 8 s of CPU time.</summary>
+    private const int FuelPerCompilerStep = 50;
+
     /// <summary>Most workers never open a history, and preparing for one would delay their first call.</summary>
-    private readonly Lazy<HistorySessions> _histories = new(() => new HistorySessions(images, engine));
+    private readonly Lazy<HistorySessions> _histories = new(() => new HistorySessions(images));
 
     public WorkerResponse Handle(WorkerRequest request, CancellationToken cancellationToken)
     {
@@ -32,11 +35,11 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
         try
         {
             WorkerResponse response = Handle(request, copies);
-            return response is CopyResponse billed ? billed with { Fuel = copies.Fuel } : response;
+            return response with { Fuel = response.Fuel + copies.Fuel };
         }
-        catch (OperationCanceledException) when (copies.Fuel > 0)
+        catch (Exception failure) when (copies.Fuel > 0)
         {
-            return new CopiesCancelled { Fuel = copies.Fuel };
+            return RequestServer.FailureOf(failure, isStep: false) with { Fuel = copies.Fuel };
         }
     }
 
@@ -70,8 +73,8 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
             RunTests tests => new DraftTestRun(tests).Run(copies),
             FindPast find => new HistoryRestorer(find.History, images, copies).FindPast(find.Point),
             RestorePast restore => new HistoryRestorer(restore.History, images, copies).Restore(restore),
-            OpenHistory open => _histories.Value.Open(open),
-            UseHistory use => _histories.Value.Use(use, copies.Cancellation),
+            OpenHistory open => _histories.Value.Open(open, copies),
+            UseHistory use => _histories.Value.Use(use, copies),
             _ => throw new InvalidOperationException($"A worker does not handle {request.GetType().Name}."),
         };
 
@@ -88,7 +91,11 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
             files,
             cancellationToken
         );
-        return new Compiled(script.Image, script.Errors, script.Warnings) { Connections = script.Connections };
+        return new Compiled(script.Image, script.Errors, script.Warnings)
+        {
+            Connections = script.Connections,
+            Fuel = FuelPerCompilerStep * script.Steps,
+        };
 
         // A folder without __init__.py is a package too, and can be imported by itself.
         PythonModule? FindFolder(string name)

@@ -170,7 +170,7 @@ internal sealed record StepResult(
 /// The answer to the first step of a new program whose first request does not bind. The program has not been created,
 /// and none of the step's other requests has been handled.
 /// </summary>
-internal sealed record CreationRefused(Failed Failure, long Fuel) : WorkerResponse;
+internal sealed record CreationRefused(Failed Failure) : WorkerResponse;
 
 /// <summary>All that the node knows about a program after a step.</summary>
 internal sealed record ProgramState
@@ -301,9 +301,6 @@ internal abstract record StepNotice
     public sealed record CallDequeued(TimeSpan Waited) : StepNotice;
 
     public sealed record TimerFired(TimeSpan Lateness) : StepNotice;
-
-    /// <summary>Queries or bindings of arguments have used this fuel, which is not part of the program's.</summary>
-    public sealed record QueryRan(long Fuel) : StepNotice;
 
     /// <summary>A traced call has started to run.</summary>
     /// <param name="Span">

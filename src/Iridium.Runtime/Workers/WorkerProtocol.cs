@@ -26,7 +26,16 @@ internal sealed record Answer(long Id, WorkerResponse Response)
 
 internal abstract record WorkerRequest;
 
-internal abstract record WorkerResponse;
+internal abstract record WorkerResponse
+{
+    /// <summary>What the request has cost, apart from the fuel that an active program counts itself.</summary>
+    /// <remarks>A worker can report any number, and the tenant's sums must not overflow.</remarks>
+    public long Fuel
+    {
+        get => Math.Clamp(field, 0, 1L << 40);
+        init;
+    }
+}
 
 /// <summary>Bytes that the node has stored, and does not decode.</summary>
 /// <param name="Hash">Their SHA-256, in hexadecimal.</param>
@@ -56,6 +65,8 @@ internal sealed record RecordedHistory(
     RuntimeOptions Options
 )
 {
+    public long Bytes => Stored.Entries.Concat(Stored.Snapshots).Sum(entry => (long)entry.Data.Length);
+
     public Template? FindTemplate(string hash) => Versions.FirstOrDefault(one => one.Template.Hash == hash)?.Template;
 }
 
@@ -161,7 +172,7 @@ internal sealed record OpenApiWritten(byte[] Document) : WorkerResponse;
 internal sealed record BindArguments(Blob Image, string Function, byte[] Json, int MaxBytes) : WorkerRequest;
 
 /// <param name="Failure">Why the arguments do not bind; null if they do.</param>
-internal sealed record ArgumentsBound(byte[] Arguments, Failed? Failure, long Fuel) : WorkerResponse;
+internal sealed record ArgumentsBound(byte[] Arguments, Failed? Failure) : WorkerResponse;
 
 /// <summary>Reads what an image was compiled from. The answer is <see cref="SourceRead"/>.</summary>
 internal sealed record ReadSource(Blob Image, bool IncludesFiles = true) : WorkerRequest;
@@ -172,22 +183,12 @@ internal sealed record SourceRead(
     ImmutableArray<ReadOnlyMemory<byte>> Bundles
 ) : WorkerResponse;
 
-/// <summary>The answer to a request that has run copies of programs, for which its tenant pays.</summary>
-internal abstract record CopyResponse : WorkerResponse
-{
-    /// <summary>The fuel that all copies have used.</summary>
-    public long Fuel { get; init; }
-}
-
-/// <summary>Such a request was cancelled. The work until then is paid for too.</summary>
-internal sealed record CopiesCancelled : CopyResponse;
-
 /// <summary>Tries an upgrade on copies of one program. The answer is <see cref="UpgradeTried"/>.</summary>
 /// <param name="Calls">How many of its latest calls to replay.</param>
 internal sealed record TryUpgrade(RecordedHistory History, OfferedVersion Offer, int Calls, DateTimeOffset Now)
     : WorkerRequest;
 
-internal sealed record UpgradeTried : CopyResponse
+internal sealed record UpgradeTried : WorkerResponse
 {
     /// <summary>Null if the program is not at a point where it can be upgraded, or rejects the upgrade.</summary>
     public UpgradeReport? Report { get; init; }
@@ -223,13 +224,13 @@ internal sealed record TryStart(
 ) : WorkerRequest;
 
 /// <param name="Failure">Null if the code does not certainly fail.</param>
-internal sealed record StartTried(string? Failure) : CopyResponse;
+internal sealed record StartTried(string? Failure) : WorkerResponse;
 
 /// <summary>Computes the <see cref="VersionBase"/> of a service. The answer is <see cref="BaseComputed"/>.</summary>
 internal sealed record ComputeBase(ProgramId Id, StoredVersion Code, RecordedLimits Limits) : WorkerRequest;
 
 /// <param name="Base">Empty if the version needs none.</param>
-internal sealed record BaseComputed(byte[] Base) : CopyResponse;
+internal sealed record BaseComputed(byte[] Base) : WorkerResponse;
 
 /// <summary>Makes a call on a copy of a program. The answer is <see cref="CallTried"/>.</summary>
 /// <param name="Offer">The version that the copy is upgraded to first; null if it is up to date.</param>
@@ -242,7 +243,7 @@ internal sealed record TryCall(
 ) : WorkerRequest;
 
 /// <summary>What the call did. Its texts are shortened. With neither a result nor an error, it has not ended.</summary>
-internal sealed record CallTried : CopyResponse
+internal sealed record CallTried : WorkerResponse
 {
     public string? Result { get; init; }
 
@@ -258,7 +259,7 @@ internal sealed record CallTried : CopyResponse
 /// <param name="Limits">The tenant's limits for a program, which apply to each test.</param>
 internal sealed record RunTests(SourceData Source, HostInterface Host, RecordedLimits Limits) : WorkerRequest;
 
-internal sealed record TestsRun(ImmutableArray<TestOutcome> Outcomes) : CopyResponse;
+internal sealed record TestsRun(ImmutableArray<TestOutcome> Outcomes) : WorkerResponse;
 
 /// <summary>Computes a program's state at a point in its history. The answer is <see cref="PastFound"/>.</summary>
 internal sealed record FindPast(RecordedHistory History, RestorePoint Point) : WorkerRequest;
@@ -266,7 +267,7 @@ internal sealed record FindPast(RecordedHistory History, RestorePoint Point) : W
 /// <param name="Number">The sequence number of the point.</param>
 /// <param name="Template">The hash of the template that the state belongs to.</param>
 /// <param name="Runs">The keys of the runs of its tasks and timers.</param>
-internal sealed record PastFound(byte[] Snapshot, long Number, string Template, long[] Runs) : CopyResponse;
+internal sealed record PastFound(byte[] Snapshot, long Number, string Template, long[] Runs) : WorkerResponse;
 
 /// <summary>Replaces a program's present by a past state. The answer is <see cref="PastRestored"/>.</summary>
 /// <param name="StartedHostCalls">The calls in flight that run at most once, and have started.</param>
@@ -282,7 +283,7 @@ internal sealed record RestorePast(
 
 /// <param name="HasLostEntries">Whether the latest entries of the history were damaged.</param>
 /// <param name="KeptRuns">The keys of the runs that continue.</param>
-internal sealed record PastRestored(RuntimeCommit Commit, bool HasLostEntries, long[] KeptRuns) : CopyResponse;
+internal sealed record PastRestored(RuntimeCommit Commit, bool HasLostEntries, long[] KeptRuns) : WorkerResponse;
 
 /// <summary>Opens a history for the debugger. The answer is <see cref="HistoryMoved"/>.</summary>
 /// <param name="Session">Identifies it in later requests. A worker keeps only the latest few.</param>

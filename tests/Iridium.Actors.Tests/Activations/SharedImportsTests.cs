@@ -94,9 +94,11 @@ public sealed class SharedImportsTests : IDisposable
         {
             await DeployAsync(first, Shop, quick);
             long fuel = (await first.Tenants.GetAsync(ProgramId.DefaultTenant))!.Usage.Fuel;
+            await first.Client.CompileAsync(TestNode.Source(Shop, "shop.py", ("registry", Registry)));
+            long compilation = (await first.Tenants.GetAsync(ProgramId.DefaultTenant))!.Usage.Fuel - fuel;
             await DeployAsync(first, Shop, quick);
             Assert.InRange(fuel, 5000, 1_000_000);
-            Assert.Equal(fuel, (await first.Tenants.GetAsync(ProgramId.DefaultTenant))!.Usage.Fuel);
+            Assert.Equal(fuel + 2 * compilation, (await first.Tenants.GetAsync(ProgramId.DefaultTenant))!.Usage.Fuel);
             await Of(first, "ada").Call("mark", "a");
         }
         _store.Execute("DELETE FROM iridium_blob");

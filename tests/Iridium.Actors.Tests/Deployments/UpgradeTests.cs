@@ -267,11 +267,12 @@ public sealed class UpgradeTests : IDisposable
         ProgramHandle shop = await tenant.DeployAsync("shop", Shop("1190"));
         foreach (string item in (string[])["tea", "jam"])
             await Task.WhenAll(shop.Call("stamp"), shop.Call("buy", item));
+        ProgramSource draft = TestNode.Source(Shop("1200 if item == 'tea' else 1190"), "shop.py");
+        long uncompiled = (await tenant.DescribeAsync()).Usage.Fuel;
+        await tenant.Client.CompileAsync(draft);
         long fuel = (await tenant.DescribeAsync()).Usage.Fuel;
 
-        DeploymentPlan plan = await tenant
-            .Client.GetDeploymentHandle("shop")
-            .PlanAsync(TestNode.Source(Shop("1200 if item == 'tea' else 1190"), "shop.py"));
+        DeploymentPlan plan = await tenant.Client.GetDeploymentHandle("shop").PlanAsync(draft);
 
         Assert.EndsWith(
             "Replayed 4 recent calls: 3 the same, 1 different\n"
@@ -280,7 +281,7 @@ public sealed class UpgradeTests : IDisposable
         );
         Assert.Equal((2, 1), (charges, (await shop.DescribeAsync()).Version));
         Assert.True(plan.Fuel > 0);
-        Assert.Equal(fuel + plan.Fuel, (await tenant.DescribeAsync()).Usage.Fuel);
+        Assert.Equal(fuel + (fuel - uncompiled) + plan.Fuel, (await tenant.DescribeAsync()).Usage.Fuel);
     }
 
     [Theory]

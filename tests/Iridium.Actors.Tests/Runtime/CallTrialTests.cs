@@ -22,7 +22,7 @@ public sealed class CallTrialTests
 
         WorkerResponse answer = Try("spin", engine, cancellation.Token);
 
-        Assert.InRange(Assert.IsType<CopiesCancelled>(answer).Fuel, 3 * CopyRunner.SliceFuel, 5 * CopyRunner.SliceFuel);
+        Assert.InRange(Assert.IsType<RequestFailed>(answer).Fuel, 3 * CopyRunner.SliceFuel, 5 * CopyRunner.SliceFuel);
     }
 
     [Fact]

@@ -248,10 +248,10 @@ public sealed class CatalogTests : StoreTest
             MaxFuelPerSecond = 6,
             MaxCallsPerSecond = 7,
         };
-        await Store.Tenants.AddUsageAsync(Tenant, 1, 10);
+        await Store.Tenants.AddUsageAsync(Tenant, new("", 1, 10));
         await Store.Tenants.UpdateAsync(Tenant, new() { Limits = limits });
         await Store.Tenants.UpdateAsync(Tenant, new() { IsSuspended = true });
-        await Store.Tenants.AddUsageAsync(Tenant, 2, 20);
+        await Store.Tenants.AddUsageAsync(Tenant, new("", 2, 20));
         Assert.Equal(
             new TenantDescription
             {

@@ -59,7 +59,7 @@ public sealed class ReceiptTests : StoreTest
                 .Select(async _ =>
                 {
                     for (int i = 0; i < 150; i++)
-                        await Store.Tenants.AddUsageAsync(Tenant, calls: 1, fuel: 0);
+                        await Store.Tenants.AddUsageAsync(Tenant, new("", 1, 0));
                 })
         );
 

@@ -1,3 +1,5 @@
+using Iridium.Actors.Engine.Store;
+
 namespace Iridium.Actors.Tests.Store;
 
 [Trait("Category", "Core")]
@@ -11,10 +13,10 @@ public sealed class UsageSampleTests : StoreTest
     public async Task Usage_stays_in_its_interval_and_always_adds_up_to_the_totals()
     {
         await SweepAsync(Now);
-        await Store.Tenants.AddUsageAsync(Tenant, 1, 10);
-        await Store.Tenants.AddUsageAsync("other", 5, 50);
+        await Store.Tenants.AddUsageAsync(Tenant, new("", 1, 10));
+        await Store.Tenants.AddUsageAsync("other", new("", 5, 50));
         await SweepAsync(Now + Minute);
-        await Store.Tenants.AddUsageAsync(Tenant, 2, 20);
+        await Store.Tenants.AddUsageAsync(Tenant, new("", 2, 20));
 
         Assert.Equal([1, 0, 2], (await ReadAsync(Tenant, Minute, Now + 2 * Minute)).Intervals.Select(one => one.Calls));
         UsageHistory all = await ReadAsync(null, Minute, Now + Minute);
@@ -38,11 +40,40 @@ public sealed class UsageSampleTests : StoreTest
     public async Task Every_tenant_is_sampled_although_they_fill_several_pages()
     {
         await SweepAsync(Now);
-        await Task.WhenAll(Enumerable.Range(0, 260).Select(tenant => Store.Tenants.AddUsageAsync($"t{tenant}", 1, 1)));
+        await Task.WhenAll(
+            Enumerable.Range(0, 260).Select(tenant => Store.Tenants.AddUsageAsync($"t{tenant}", new("", 1, 1)))
+        );
 
         await SweepAsync(Now + Minute);
 
         Assert.Equal([260, 0], (await ReadAsync(null, Minute, Now + Minute)).Intervals.Select(one => one.Calls));
+    }
+
+    [Fact]
+    public async Task Usage_that_arrives_together_is_kept_apart_by_deployment()
+    {
+        await Task.WhenAll(
+            Enumerable.Range(0, 90).Select(n => Store.Tenants.AddUsageAsync(Tenant, new($"d{n % 3}", 1, n % 3)))
+        );
+
+        Assert.Equal(
+            [new("d0", 30, 0), new("d1", 30, 30), new DeploymentUsage("d2", 30, 60)],
+            DeploymentUsage.Sum(await Store.Tenants.ListUsageAsync(Tenant))
+        );
+    }
+
+    [Fact]
+    public async Task Ever_new_names_are_merged_without_changing_the_totals()
+    {
+        const int Count = UsageSamples.MaxUsageRows + 1;
+        await SweepAsync(Now);
+        await Task.WhenAll(
+            Enumerable.Range(0, Count).Select(n => Store.Tenants.AddUsageAsync(Tenant, new($"d{n}", 1, 2)))
+        );
+
+        await SweepAsync(Now + Minute);
+
+        Assert.Equal([new DeploymentUsage("", Count, 2 * Count)], await Store.Tenants.ListUsageAsync(Tenant));
     }
 
     private Task<UsageHistory> ReadAsync(string? tenant, TimeSpan interval, DateTimeOffset now) =>

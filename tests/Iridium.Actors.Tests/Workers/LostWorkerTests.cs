@@ -19,7 +19,7 @@ public sealed class LostWorkerTests
         pool.SetSupervisor(start => start.Worker.Connect(new Doomed(start.Worker, fates), new WorkerReady("", null)));
 
         Exception? failure = await Record.ExceptionAsync(() =>
-            pool.AskAsync<NamesFound>(Key, "acme", new Examine(Blob.Of(new byte[1])), CancellationToken.None)
+            pool.AskAsync<NamesFound>(Key, "acme", new Examine(Blob.Of(new byte[1])), _ => { }, CancellationToken.None)
         );
 
         Assert.Equal(expected, failure?.GetType());

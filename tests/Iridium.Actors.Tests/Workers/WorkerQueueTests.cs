@@ -38,7 +38,7 @@ public sealed class WorkerQueueTests
         _ = pool.ProbeAsync(first);
         using var patience = new CancellationTokenSource();
         var request = new Examine(Blob.Of(new byte[1]));
-        Task second = pool.AskAsync<Examined>(first with { Owner = "b" }, "b", request, patience.Token);
+        Task second = pool.AskAsync<Examined>(first with { Owner = "b" }, "b", request, _ => { }, patience.Token);
         Assert.Single(started);
 
         await patience.CancelAsync();

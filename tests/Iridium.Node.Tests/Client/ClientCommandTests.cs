@@ -188,6 +188,10 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
             @"FROM +CALLS +FUEL +FAILURES +STORED BYTES\s+\d",
             (await node.RunAsync("tenants", "usage", "acme")).Succeeded()
         );
+        Assert.Matches(
+            @"DEPLOYMENT +CALLS +FUEL\s+theirs +[1-9]",
+            (await node.RunAsync("tenants", "deployments", "acme")).Succeeded()
+        );
         Assert.Matches(@"acme +active +default +1 ", (await node.RunAsync("tenants")).Succeeded());
     }
 

@@ -70,6 +70,7 @@ internal sealed class ActivationMachine
     private readonly Passivator _passivator;
     private readonly RowRelease _release;
     private Phase _phase = Phase.Starting;
+    private bool _isDiscarded;
 
     /// <param name="record">The program's row under a new epoch.</param>
     public ActivationMachine(Activation activation, ProgramRecord record, ActivationSettings node, IActivationHost host)
@@ -292,6 +293,7 @@ internal sealed class ActivationMachine
         if (IsClosed)
             return;
         Invariant.Require(_steps.IsInFlight, "A worker answers only the step that is in flight.");
+        _recorder.Bill(answer.Fuel);
         switch (answer)
         {
             case WorkerLost lost:
@@ -392,6 +394,7 @@ internal sealed class ActivationMachine
         if (IsClosed)
             return;
         Coverage.Reach(RareBranch.ActivationDiscarded);
+        _isDiscarded = true;
         Failed failure =
             status == ProgramStatus.Lost ? Failed.Ended(_activation.Id, status) : Failed.Deleted(_activation.Id);
         _callers.FailDelivered(failure);
@@ -570,7 +573,6 @@ internal sealed class ActivationMachine
     /// <summary>Nothing has been committed. Any further request is repeated, and has a placement of its own.</summary>
     private void OnCreationRefused(CreationRefused refused)
     {
-        _host.SpendFuel(Math.Clamp(refused.Fuel, 0, StepCheck.MaxIncrease));
         _callers.TurnAway(_callers.EndStep(handled: 0)![0], refused.Failure);
         Deactivate();
     }
@@ -705,6 +707,7 @@ internal sealed class ActivationMachine
         _steps.Close();
         _callers.EndStep(handled: 0);
         _commits.Close();
+        _host.RecordUsage(_row.Close(isFinal: _isDiscarded));
         _host.Close();
     }
 }

@@ -28,6 +28,9 @@ internal interface IActivationHost
     /// <summary>Ends the program's worker, because its answer cannot be true.</summary>
     void Distrust(string reason);
 
+    /// <summary>Writes usage that no commit has.</summary>
+    void RecordUsage(DeploymentUsage used);
+
     /// <summary>Closes the program in its worker. Its calls continue, and it keeps its share of the memory.</summary>
     void LeaveSeat();
 

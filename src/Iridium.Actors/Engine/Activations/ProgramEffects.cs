@@ -118,11 +118,7 @@ internal sealed class ProgramEffects(
             case StepNotice.TimerFired fired:
                 Telemetry.TimerLateness.Record(fired.Lateness.TotalSeconds);
                 break;
-            case StepNotice.QueryRan query:
-                activation.Tenant.FuelRate?.Spend(query.Fuel);
-                break;
             case StepNotice.Upgraded upgraded:
-                activation.Tenant.FuelRate?.Spend(upgraded.Fuel);
                 Telemetry.RecordUpgrade(
                     activation.Id.Tenant,
                     activation.Template.Deployment,

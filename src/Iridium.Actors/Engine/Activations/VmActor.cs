@@ -344,6 +344,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     void IActivationClock.SetAlarm(DateTimeOffset time) => _parts.Alarm.Set(time);
 
+    void IActivationHost.RecordUsage(DeploymentUsage used) => _parts.Storage.RecordUsage(used, mayCreate: false);
+
     void IActivationHost.LeaveSeat()
     {
         _parts.Worker.Park();

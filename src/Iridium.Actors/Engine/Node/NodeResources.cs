@@ -38,11 +38,8 @@ internal sealed class NodeResources(
             workers.RetireAll(tenant.Name);
     }
 
-    public Usage UsageOf(string tenant)
-    {
-        (long calls, long fuel) = tenants[tenant].Unrecorded;
-        return new Usage(calls, fuel) { Requests = tenants[tenant].Requests.Usage };
-    }
+    public Usage UsageOf(string tenant) =>
+        new(tenants[tenant].ListUnrecorded()) { Requests = tenants[tenant].Requests.Usage };
 
     public RecentActivity ActivityOf(string tenant) =>
         new(tenants[tenant].Activity.Read(membership.Alias, memory, clock.Now));

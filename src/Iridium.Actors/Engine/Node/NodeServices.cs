@@ -55,6 +55,6 @@ internal sealed record NodeServices(
     public string Alias => Membership.Alias;
 
     /// <summary>Returns the workers of a tenant, by its current settings.</summary>
-    public async ValueTask<TenantTools> ToolsOfAsync(string tenant) =>
-        new(Workers, await Tenants.GetAsync(tenant).ConfigureAwait(false));
+    public async ValueTask<TenantTools> ToolsOfAsync(string tenant, string deployment = "") =>
+        new(Workers, await Tenants.GetAsync(tenant).ConfigureAwait(false), deployment);
 }

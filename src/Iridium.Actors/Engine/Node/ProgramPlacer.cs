@@ -155,10 +155,9 @@ internal sealed class ProgramPlacer(
             return null;
         Blob image = await catalog.GetImageAsync(id.Tenant, latest.Image.Hex).ConfigureAwait(false);
         var bind = new BindArguments(image, call.Function, call.Arguments, tenant.ProgramLimits.PayloadBytes);
-        ArgumentsBound bound = await new TenantTools(workers, tenant)
+        ArgumentsBound bound = await new TenantTools(workers, tenant, id.Deployment)
             .AskBesideProgramsAsync<ArgumentsBound>(bind, CancellationToken.None)
             .ConfigureAwait(false);
-        tenant.FuelRate?.Spend(Math.Clamp(bound.Fuel, 0, StepCheck.MaxIncrease));
         return bound.Failure;
     }
 

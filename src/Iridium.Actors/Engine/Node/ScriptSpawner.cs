@@ -37,7 +37,7 @@ internal sealed class ScriptSpawner(
         {
             Tenant tenant = await tenants.GetAsync(request.Program.Tenant).ConfigureAwait(false);
             Blob image = catalog.Intern(tenant.Name, spawn.Image);
-            Examined examined = await new TenantTools(workers, tenant)
+            Examined examined = await new TenantTools(workers, tenant, deployment: "")
                 .AskBesideProgramsAsync<Examined>(new Examine(image), CancellationToken.None)
                 .ConfigureAwait(false);
             Template given = Template.Parser.ParseFrom(spawn.Template);

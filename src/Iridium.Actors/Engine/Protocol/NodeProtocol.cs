@@ -47,8 +47,12 @@ internal sealed record Release(string Name) : INodeRequest;
 /// <summary>The reply is the <see cref="Usage"/> that the node has not yet written to the store.</summary>
 internal sealed record GetUsage : INodeRequest;
 
-internal sealed record Usage(long Calls, long Fuel) : IResponse
+internal sealed record Usage(DeploymentUsage[] Deployments) : IResponse
 {
+    public long Calls => Deployments.Sum(one => one.Calls);
+
+    public long Fuel => Deployments.Sum(one => one.Fuel);
+
     /// <summary>What the node has spent on requests since it started. It never writes that to the store.</summary>
     public RequestUsage? Requests { get; init; }
 }

@@ -27,11 +27,10 @@ internal sealed class Tenant
     private readonly SemaphoreSlim _paying = new(1);
     private readonly IridiumOptions _options;
     private readonly long _budgetBytes;
+    private readonly Dictionary<string, (long Calls, long Fuel)> _unrecorded = [];
     private TenantLimits _configured = new();
     private volatile Dictionary<string, DeploymentState> _states = [];
     private long _heldBytes;
-    private long _unrecordedCalls;
-    private long _unrecordedFuel;
 
     public Tenant(string name, IridiumOptions options, NodeEnvironment environment)
     {
@@ -141,6 +140,9 @@ internal sealed class Tenant
     /// <summary>Held while one of its images is read from the store, because an image can be very large.</summary>
     public SemaphoreSlim ImageRead { get; } = new(1);
 
+    /// <summary>Held while the histories for one request are read, until their memory is reserved.</summary>
+    public SemaphoreSlim HistoryRead { get; } = new(1);
+
     /// <summary>Held while a client reads one of its stored results, and waits for room for it.</summary>
     public SemaphoreSlim ResultRead { get; } = new(1);
 
@@ -151,9 +153,8 @@ internal sealed class Tenant
 
     public SecretHosts SecretHosts { get; } = new();
 
-    /// <summary>The usage that has not been written to the store yet.</summary>
-    public (long Calls, long Fuel) Unrecorded =>
-        (Volatile.Read(ref _unrecordedCalls), Volatile.Read(ref _unrecordedFuel));
+    /// <summary>Writes usage that no commit has. It is null for the owner of a worker that serves no tenant.</summary>
+    public Func<DeploymentUsage, bool, Task>? UsageWriter { get; init; }
 
     /// <summary>The store's revision at which the limits were read; null if they never were.</summary>
     public long? Revision { get; set; }
@@ -258,13 +259,28 @@ internal sealed class Tenant
             Runs.Spend(runs.Count(run => run is { Cause.Trigger: not "Event", Status: not RunStatus.Failed }));
     }
 
-    public void AddUnrecorded(long calls, long fuel)
+    /// <summary>Counts usage that a commit has yet to write, or with negative numbers, that one has taken.</summary>
+    public void AddUnrecorded(string deployment, long calls, long fuel)
     {
-        if (calls != 0)
-            Interlocked.Add(ref _unrecordedCalls, calls);
-        if (fuel != 0)
-            Interlocked.Add(ref _unrecordedFuel, fuel);
+        lock (_unrecorded)
+        {
+            _unrecorded.Remove(deployment, out (long Calls, long Fuel) sum);
+            if ((sum.Calls + calls, sum.Fuel + fuel) is not (0, 0) and var rest)
+                _unrecorded[deployment] = rest;
+        }
     }
+
+    public DeploymentUsage[] ListUnrecorded()
+    {
+        lock (_unrecorded)
+            return [.. _unrecorded.Select(one => new DeploymentUsage(one.Key, one.Value.Calls, one.Value.Fuel))];
+    }
+
+    /// <param name="mayCreate">Whether this can be the tenant's first use. Late usage must not undo a deletion.</param>
+    public Task RecordUsageAsync(DeploymentUsage used, bool mayCreate) =>
+        used is { Calls: 0, Fuel: 0 } || UsageWriter is null
+            ? Task.CompletedTask
+            : UsageWriter(used, mayCreate && !IsStored);
 
     /// <param name="stored">Null if the store does not know the tenant.</param>
     /// <returns>Whether its settings or suspension changed, or it has been deleted.</returns>

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Iridium.Actors.Engine.Diagnostics;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Features.Pauses;
+using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Engine.Tenants;
 
@@ -11,7 +12,8 @@ internal sealed class TenantRegistry(
     ActorSystem system,
     StoreSession session,
     IridiumOptions options,
-    NodeEnvironment environment
+    NodeEnvironment environment,
+    ILogger logger
 )
 {
     /// <summary>How old a tenant may be if it has a limit on stored bytes.</summary>
@@ -153,9 +155,27 @@ internal sealed class TenantRegistry(
 
     private bool HasChanged(Tenant tenant) => tenant.Revision != session.Revisions.Of(tenant.Name);
 
+    /// <remarks>An outage must not replace the outcome of the work.</remarks>
+    private async Task WriteUsageAsync(string tenant, DeploymentUsage used, bool creates)
+    {
+        try
+        {
+            if (session.Store is { } store)
+                await store.Tenants.AddUsageAsync(tenant, used, creates).ConfigureAwait(false);
+        }
+        catch (StoreUnavailableException unavailable)
+        {
+            // The write may have been committed, so repeating it could bill the fuel twice.
+            logger.UsageNotRecorded(tenant, used.Fuel, unavailable.Message);
+        }
+    }
+
     private Tenant Add(string name)
     {
-        Tenant tenant = _tenants.GetOrAdd(name, key => new Tenant(key, options, environment));
+        Tenant tenant = _tenants.GetOrAdd(name, key => new Tenant(key, options, environment)
+        {
+            UsageWriter = (used, creates) => WriteUsageAsync(key, used, creates),
+        });
         _recent.Enqueue(tenant);
         if (_recent.Count <= MaxRecentNames)
             return tenant;

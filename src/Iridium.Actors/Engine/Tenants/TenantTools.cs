@@ -1,11 +1,21 @@
+using Iridium.Actors.Engine.Diagnostics;
 using Iridium.Actors.Engine.Workers;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.Engine.Tenants;
 
-/// <summary>Has a tenant's workers compile, verify and read its code, which the node never does itself.</summary>
-internal sealed class TenantTools(WorkerPool pool, Tenant tenant)
+/// <summary>
+/// Has a tenant's workers compile, read and run its code, which the node never does itself. Every request but a step
+/// passes through here, and the tenant pays for its answer.
+/// </summary>
+/// <param name="deployment">The one in whose usage the work is; empty for none.</param>
+internal sealed class TenantTools(WorkerPool pool, Tenant tenant, string deployment)
 {
+    private long _fuel;
+
+    /// <summary>All that has been charged.</summary>
+    public long Fuel => Interlocked.Read(ref _fuel);
+
     /// <summary>
     /// Runs a request in the worker for tools. One tenant's requests take turns, and never wait for another's.
     /// </summary>
@@ -19,8 +29,7 @@ internal sealed class TenantTools(WorkerPool pool, Tenant tenant)
             .TakeAsync(tenant.ToolRequests, cancellationToken)
             .ConfigureAwait(false);
         WorkerRequest request = await prepare().ConfigureAwait(false);
-        return await pool.AskAsync<T>(tenant.ToolsWorker, tenant.Name, request, cancellationToken)
-            .ConfigureAwait(false);
+        return await SendAsync<T>(tenant.ToolsWorker, request, cancellationToken).ConfigureAwait(false);
     }
 
     public Task<T> AskAsync<T>(WorkerRequest request, CancellationToken cancellationToken)
@@ -30,7 +39,11 @@ internal sealed class TenantTools(WorkerPool pool, Tenant tenant)
     /// Runs a short request in the worker for programs, because a program that needs it is about to run there.
     /// </summary>
     public Task<T> AskBesideProgramsAsync<T>(WorkerRequest request, CancellationToken cancellationToken)
-        where T : WorkerResponse => pool.AskAsync<T>(tenant.ProgramsWorker, tenant.Name, request, cancellationToken);
+        where T : WorkerResponse => SendAsync<T>(tenant.ProgramsWorker, request, cancellationToken);
+
+    /// <summary>Runs a command of the debugger. It takes no turn, because it needs one to reopen its history.</summary>
+    public Task<T> UseHistoryAsync<T>(UseHistory request, Func<Task> reopen, CancellationToken cancellationToken)
+        where T : WorkerResponse => SendAsync<T>(tenant.ToolsWorker, request, cancellationToken, reopen);
 
     /// <summary>Returns the request that compiles a source against some host functions.</summary>
     public static Compile CompilationOf(ProgramSource source, HostFunctions? host)
@@ -56,5 +69,30 @@ internal sealed class TenantTools(WorkerPool pool, Tenant tenant)
             .ConfigureAwait(false);
         ProgramImage? image = compiled.Image is null ? null : new ProgramImage(source.File, compiled.Image);
         return new CompilationResult(image, compiled.Errors, compiled.Warnings) { Connections = compiled.Connections };
+    }
+
+    private async Task<T> SendAsync<T>(
+        WorkerKey worker,
+        WorkerRequest request,
+        CancellationToken cancellationToken,
+        Func<Task>? reopen = null
+    )
+        where T : WorkerResponse
+    {
+        long fuel = 0;
+        try
+        {
+            return await pool.AskAsync<T>(worker, tenant.Name, request, used => fuel += used, cancellationToken, reopen)
+                .ConfigureAwait(false);
+        }
+        finally
+        {
+            // Checking a source must neither hold up the programs nor create a tenant. Its CPU time is limited anyway.
+            bool hasRun = request is not Compile;
+            tenant.FuelRate?.Spend(hasRun ? fuel : 0);
+            Interlocked.Add(ref _fuel, fuel);
+            Telemetry.RecordFuel(tenant.Name, fuel);
+            await tenant.RecordUsageAsync(new(deployment, 0, fuel), mayCreate: hasRun).ConfigureAwait(false);
+        }
     }
 }

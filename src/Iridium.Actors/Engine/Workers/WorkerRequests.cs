@@ -13,6 +13,7 @@ internal static class WorkerRequests
     private const int MaxAttempts = 4;
 
     /// <summary>Sends a request, and repeats it if its worker ends.</summary>
+    /// <param name="charge">Gets the fuel of each answer, also of one that is a failure.</param>
     /// <param name="reopen">Gives a worker the history that the request uses; null if it uses none.</param>
     /// <exception cref="ProgramRejectedException">The request is invalid, or too much for a worker.</exception>
     /// <exception cref="NodeUnavailableException">No worker could be started, or all that were have ended.</exception>
@@ -21,6 +22,7 @@ internal static class WorkerRequests
         WorkerKey key,
         string tenant,
         WorkerRequest request,
+        Action<long> charge,
         CancellationToken cancellationToken,
         Func<Task>? reopen = null
     )
@@ -31,6 +33,9 @@ internal static class WorkerRequests
         {
             WorkerResponse response = await pool.SendAsync<T>(key, tenant, request, isAlone, cancellationToken)
                 .ConfigureAwait(false);
+            charge(response.Fuel);
+            if (response is not T)
+                cancellationToken.ThrowIfCancellationRequested();
             if (response is not (WorkerLost or RequestFailed { Kind: RequestFailure.UnknownHistory }))
                 return response as T ?? throw ToException(response);
             if (response is WorkerLost { End: WorkerEnd.OverLimit, WasAlone: true } exceeded)
@@ -75,9 +80,6 @@ internal static class WorkerRequests
         using (cancellationToken.Register(() => worker.Cancel(id)))
             response = await answered.Task.ConfigureAwait(false);
         pool.Release(worker, user);
-        // An answer is returned even after a cancellation, because it says what the work has cost.
-        if (response is not T)
-            cancellationToken.ThrowIfCancellationRequested();
         if (response is T or RequestFailed or WorkerLost)
             return response;
         string reason = $"it answered {request.GetType().Name} with {response.GetType().Name}";

@@ -166,8 +166,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             await DeletionLog.ImportAsync(transaction, tenant, batch.Deletions);
         foreach ((BlobHash hash, ReadOnlyMemory<byte> data) in batch.Blobs)
             BlobTable.BeginPut(transaction, hash, data, ImportTable.OwnerOf(tenant, _id));
-        var added = new TenantUsage { Programs = batch.Parts.Count(part => part.IsFirst) };
-        TenantTable.AddUsage(transaction, $"id = {TenantId}", added);
+        TenantTable.AddUsage(transaction, $"id = {TenantId}", programs: batch.Parts.Count(part => part.IsFirst));
         return true;
     }
 

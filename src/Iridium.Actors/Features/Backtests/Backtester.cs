@@ -68,7 +68,7 @@ internal sealed class Backtester : IDisposable
         (_node, _draft, _current, _cancellation) = (node, draft, current, cancellationToken);
         _timeout = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time ?? context.Time);
         _stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _timeout.Token);
-        _copies = new TenantCopies(tenant, context, _stop.Token) { DefersUsage = true };
+        _copies = new TenantCopies(tenant, _deployment.Name, context, _stop.Token);
         _queries = new BacktestQueries(store.Database, tenant);
         _answers = new RecordedAnswers(_deployment, node, store, _copies);
         _result = new BacktestBuilder(current is not null);
@@ -196,10 +196,6 @@ internal sealed class Backtester : IDisposable
         {
             // The result says how many subjects were finished by then.
         }
-        finally
-        {
-            await _copies.RecordUsageAsync().ConfigureAwait(false);
-        }
     }
 
     /// <summary>
@@ -222,7 +218,7 @@ internal sealed class Backtester : IDisposable
         }
         catch when (next is not null)
         {
-            // A load that outlived the backtest would use fuel that is never recorded.
+            // A load that outlived the backtest would use fuel that its result does not show.
             await _stop.CancelAsync().ConfigureAwait(false);
             await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;

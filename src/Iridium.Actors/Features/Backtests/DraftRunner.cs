@@ -80,7 +80,7 @@ internal sealed class DraftRunner(
             .GetGrantedAsync(current?.Grants ?? new Grants(), cancellationToken)
             .ConfigureAwait(false);
         Compile code = TenantTools.CompilationOf(source, host);
-        TestsRun run = await new TenantCopies(tenant, context, cancellationToken)
+        TestsRun run = await new TenantCopies(tenant, name, context, cancellationToken)
             .AskAsync<TestsRun>(limits => new RunTests(code.Source, code.Host, limits))
             .ConfigureAwait(false);
         return run.Outcomes;

@@ -112,30 +112,28 @@ internal sealed class RecordedAnswers(ProgramId deployment, NodeServices node, P
     )
     {
         List<ProgramAnswers> answers = [];
-        List<RecordedHistory> loaded = [];
         while (answers.Count < sources.Count && answers.Sum(one => one.Bytes) < MaxAnswerBytes)
         {
-            for (
-                long bytes = loaded.Sum(SizeOf);
-                bytes < MaxHistoryBytes && answers.Count + loaded.Count < sources.Count;
-                bytes += SizeOf(loaded[^1])
-            )
-            {
-                ProgramRecord next = sources[answers.Count + loaded.Count].Program;
-                loaded.Add(await LoadAsync(next).WaitAsync(cancellationToken).ConfigureAwait(false));
-            }
-            AnswersRead read = await copies
-                .AskAsync<AnswersRead>(_ => new ReadAnswers([.. loaded], functions))
-                .ConfigureAwait(false);
-            if (read.Programs.IsEmpty || read.Programs.Length > loaded.Count)
+            // The histories must not outlive their request, which has the memory for them.
+            int count = 0;
+            AnswersRead read = await copies.AskAsync<AnswersRead>(bytes: 0, PrepareAsync).ConfigureAwait(false);
+            if (read.Programs.IsEmpty || read.Programs.Length > count)
                 throw TenantCopies.Impossible("it has read other histories than it was given");
             answers.AddRange(read.Programs);
-            loaded.RemoveRange(0, read.Programs.Length);
+
+            async Task<WorkerRequest> PrepareAsync(RecordedLimits _)
+            {
+                List<RecordedHistory> loaded = [];
+                for (long bytes = 0; bytes < MaxHistoryBytes && answers.Count + count < sources.Count; count++)
+                {
+                    ProgramRecord next = sources[answers.Count + count].Program;
+                    loaded.Add(await LoadAsync(next).WaitAsync(cancellationToken).ConfigureAwait(false));
+                    bytes += loaded[^1].Bytes;
+                }
+                return new ReadAnswers([.. loaded], functions);
+            }
         }
         return answers;
-
-        static long SizeOf(RecordedHistory history) =>
-            history.Stored.Entries.Concat(history.Stored.Snapshots).Sum(entry => (long)entry.Data.Length);
     }
 
     /// <returns>An empty history in place of a damaged one.</returns>

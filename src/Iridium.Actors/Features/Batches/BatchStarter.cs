@@ -154,7 +154,7 @@ internal sealed class BatchStarter(string tenant, ClientContext context, Cancell
             // A mistake in a call is reported once, instead of failing in every program.
             Blob image = await node.Catalog.GetImageAsync(tenant, deployment.Image.Hex).ConfigureAwait(false);
             arguments = await context
-                .BindAsync(tenant, image, batch.Function!, json, cancellationToken)
+                .BindAsync(tenant, query.Deployment!, image, batch.Function!, json, cancellationToken)
                 .ConfigureAwait(false);
         }
         else if (batch.Function is not null)
@@ -205,7 +205,7 @@ internal sealed class BatchStarter(string tenant, ClientContext context, Cancell
             (JobOutcomeStatus status, string detail) = await BatchActions.OutcomeOfAsync(retry).ConfigureAwait(false);
             return Outcome(status, detail);
         }
-        var copies = new TenantCopies(tenant, context, cancellationToken);
+        var copies = new TenantCopies(tenant, program.Origin.Deployment, context, cancellationToken);
         try
         {
             // The second heap is the one by which a call is undone.

@@ -1,7 +1,5 @@
 using System.Collections.Immutable;
-using Iridium.Actors.Engine.Node;
 using Iridium.Actors.Engine.Tenants;
-using Iridium.Actors.Engine.Workers;
 
 namespace Iridium.Actors.Features.Debugger;
 
@@ -11,13 +9,8 @@ namespace Iridium.Actors.Features.Debugger;
 /// </summary>
 /// <param name="reached">The fuel that the program is known to have used.</param>
 /// <param name="instance">The number under which the worker keeps its timeline.</param>
-internal sealed class RemoteHistory(
-    NodeServices node,
-    Tenant tenant,
-    Func<Task<RecordedHistory>> load,
-    long instance,
-    long reached
-) : IProgramHistory
+internal sealed class RemoteHistory(TenantTools tools, Func<Task<RecordedHistory>> load, long instance, long reached)
+    : IProgramHistory
 {
     /// <summary>Many readers want only the latest entries, and each further one can need a replay.</summary>
     private const int FirstPage = 4;
@@ -131,7 +124,7 @@ internal sealed class RemoteHistory(
     private Task<T> RunAsync<T>(UseHistory request, CancellationToken cancellationToken)
         where T : WorkerResponse
     {
-        return node.Workers.AskAsync<T>(tenant.ToolsWorker, tenant.Name, request, cancellationToken, ReopenAsync);
+        return tools.UseHistoryAsync<T>(request, ReopenAsync, cancellationToken);
 
         async Task ReopenAsync()
         {
@@ -143,7 +136,7 @@ internal sealed class RemoteHistory(
     /// <summary>Gives the worker the history, without what has been added since it was first read.</summary>
     private Task<HistoryMoved> SendAsync(long? position, CancellationToken cancellationToken)
     {
-        return new TenantTools(node.Workers, tenant).AskAsync<HistoryMoved>(PrepareAsync, cancellationToken);
+        return tools.AskAsync<HistoryMoved>(PrepareAsync, cancellationToken);
 
         async Task<WorkerRequest> PrepareAsync()
         {

@@ -268,7 +268,7 @@ internal sealed class Deployer(
         if (code.Template.ProgramKind != ProgramKind.Service)
             return code;
         var id = new ProgramId(tenant, name);
-        var copies = new TenantCopies(tenant, context, cancellationToken);
+        var copies = new TenantCopies(tenant, name, context, cancellationToken);
         var answer = await copies
             .AskAsync<BaseComputed>(limits => new ComputeBase(id, code, limits))
             .ConfigureAwait(false);

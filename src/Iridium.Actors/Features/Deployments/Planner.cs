@@ -36,14 +36,13 @@ internal sealed class Planner(
     /// </summary>
     public static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(20);
 
-    private readonly TenantCopies _copies = new(tenant, context, cancellationToken)
+    private readonly TenantCopies _copies = new(tenant, candidate.Template.Deployment, context, cancellationToken)
     {
         NoMemory = () =>
             new DeploymentRejectedException(
                 $"The plan for '{candidate.Template.Deployment}' got no memory for its copies, so nothing was "
                     + "deployed. Raise the tenant's or the node's limit, or skip the plan."
             ),
-        DefersUsage = true,
     };
 
     private long _completed;
@@ -64,37 +63,30 @@ internal sealed class Planner(
         RecordedLimits limits = (await node.Tenants.GetAsync(tenant).ConfigureAwait(false)).ProgramLimits;
         DateTimeOffset deadline =
             options.PlanInstances == int.MaxValue ? DateTimeOffset.MaxValue : node.Clock.Now + TimeLimit;
-        try
+        await foreach (ProgramRecord program in PickAsync(versions).ConfigureAwait(false))
         {
-            await foreach (ProgramRecord program in PickAsync(versions).ConfigureAwait(false))
+            try
             {
-                try
-                {
-                    await TryAsync(program, plan).ConfigureAwait(false);
-                }
-                catch (Exception unreadable)
-                    when (HistoryLoader.IsDamage(unreadable) || unreadable is IridiumTimeoutException)
-                {
-                    plan.Skip(program.Id, unreadable.Message);
-                }
-                options.Progress?.Report(new OperationProgress(++_completed, total));
-                // An endless top level or migration would take a call's fuel from every copy, only to say the same
-                // again.
-                if (plan.FuelOfRejections >= limits.CallFuel)
-                    break;
-                if (node.Clock.Now >= deadline)
-                {
-                    plan.Unreached = total - _completed;
-                    break;
-                }
+                await TryAsync(program, plan).ConfigureAwait(false);
             }
-            if (plan.Rejected == 0 && candidate.Template.ProgramKind == ProgramKind.Service)
-                plan.Add(await TryNewInstanceAsync().ConfigureAwait(false));
+            catch (Exception unreadable)
+                when (HistoryLoader.IsDamage(unreadable) || unreadable is IridiumTimeoutException)
+            {
+                plan.Skip(program.Id, unreadable.Message);
+            }
+            options.Progress?.Report(new OperationProgress(++_completed, total));
+            // An endless top level or migration would take a call's fuel from every copy, only to say the same
+            // again.
+            if (plan.FuelOfRejections >= limits.CallFuel)
+                break;
+            if (node.Clock.Now >= deadline)
+            {
+                plan.Unreached = total - _completed;
+                break;
+            }
         }
-        finally
-        {
-            await _copies.RecordUsageAsync().ConfigureAwait(false);
-        }
+        if (plan.Rejected == 0 && candidate.Template.ProgramKind == ProgramKind.Service)
+            plan.Add(await TryNewInstanceAsync().ConfigureAwait(false));
         if (candidate.Previous is not null)
         {
             plan.WaitingEvents = await new IridiumEvents(tenant, context)

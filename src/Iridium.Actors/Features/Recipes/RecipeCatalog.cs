@@ -89,7 +89,7 @@ internal sealed class RecipeCatalog(IReadOnlyList<RegisteredRecipe> recipes)
     public TenantTools ToolsOf(NodeServices node)
     {
         lock (_lock)
-            return _tools ??= new(node.Workers, Tenant.CreateNeutral(node.Options, node.Environment));
+            return _tools ??= new(node.Workers, Tenant.CreateNeutral(node.Options, node.Environment), deployment: "");
     }
 
     private async Task<CompiledRecipe[]> CompileAllAsync(NodeServices node, TenantTools tools, HostFunctions host)

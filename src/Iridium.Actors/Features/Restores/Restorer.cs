@@ -25,8 +25,6 @@ internal sealed class Restorer(
     /// <summary>How long the program stays inactive if this node fails during the restore.</summary>
     private static readonly TimeSpan Exclusion = TimeSpan.FromSeconds(30);
 
-    private readonly TenantCopies _copies = new(id.Tenant, context, cancellationToken) { DefersUsage = true };
-
     public async Task RestoreAsync(ProgramRecord program, RestorePoint point)
     {
         Tenant tenant = await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false);
@@ -35,7 +33,7 @@ internal sealed class Restorer(
         RecordedHistory? history = null;
         try
         {
-            PastFound past = await _copies
+            PastFound past = await new TenantCopies(id.Tenant, program.Origin.Deployment, context, cancellationToken)
                 .AskAsync<PastFound>(program.State.MemoryBytes, _ => PrepareAsync())
                 .ConfigureAwait(false);
             Template restored = history!.FindTemplate(past.Template)
@@ -63,10 +61,6 @@ internal sealed class Restorer(
             throw new ProgramRejectedException(
                 $"The history of '{id}' cannot be replayed, so nothing was changed. {unreadable.Message}"
             );
-        }
-        finally
-        {
-            await _copies.RecordUsageAsync().ConfigureAwait(false);
         }
 
         async Task<WorkerRequest> PrepareAsync()
@@ -136,10 +130,9 @@ internal sealed class Restorer(
         IReadOnlyList<long> ended = await store.Runs.ListEndedAsync(fenced, past.Runs).ConfigureAwait(false);
         var request = new RestorePast(history, past.Snapshot, [.. started], [.. ended], change, now);
         // The program is out of service meanwhile, so this request waits for neither fuel nor memory.
-        PastRestored answer = await new TenantTools(node.Workers, tenant)
+        PastRestored answer = await new TenantTools(node.Workers, tenant, restored.Deployment)
             .AskAsync<PastRestored>(request, CancellationToken.None)
             .ConfigureAwait(false);
-        _copies.Charge(tenant, Math.Clamp(answer.Fuel, 0, StepCheck.MaxIncrease));
         (RuntimeCommit taken, bool hasLostEntries, long[] keptRuns) = answer;
         if (StepCheck.Check(taken, stored) is { } violation)
             throw new InvalidDataException($"The worker's answer is impossible: {violation}.");

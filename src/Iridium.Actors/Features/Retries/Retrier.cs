@@ -307,7 +307,7 @@ internal sealed class Retrier(
 
     private async Task<Trial> AskAsync(ProgramRecord program, Func<Task<TryRetry>> prepare)
     {
-        var copies = new TenantCopies(program.Id.Tenant, context, cancellationToken);
+        var copies = new TenantCopies(program.Id.Tenant, program.Origin.Deployment, context, cancellationToken);
         TryRetry? request = null;
         long bytes = CopiesPerTrial * program.State.MemoryBytes;
         RetryVerdict verdict = await copies

@@ -156,7 +156,7 @@ internal sealed class CatalogRow(
         long fuel = Math.Max(0, program.Fuel - _meteredFuel);
         _meteredCalls += calls;
         _meteredFuel += fuel;
-        activation.Tenant.AddUnrecorded(calls, fuel);
+        AddUnrecorded(calls, fuel);
         if (calls > 0)
             activation.Tenant.Activity.AddCalls(calls, now);
         Telemetry.RecordFuel(activation.Id.Tenant, fuel);
@@ -170,6 +170,7 @@ internal sealed class CatalogRow(
     public void Bill(long fuel)
     {
         _extraFuel += fuel;
+        AddUnrecorded(0, fuel);
         Telemetry.RecordFuel(activation.Id.Tenant, fuel);
     }
 
@@ -192,7 +193,9 @@ internal sealed class CatalogRow(
     /// <summary>Makes the next commit record the usage, for a program that may otherwise never commit.</summary>
     public void FlushUsage() =>
         _isStateChanged |=
-            _meteredCalls != _state.Calls || _meteredFuel != _state.Fuel || _failures is { IsEmpty: false };
+            _meteredCalls != _state.Calls
+            || _meteredFuel + _extraFuel != _state.Fuel
+            || _failures is { IsEmpty: false };
 
     /// <summary>Has the next step commit, even if nothing has changed.</summary>
     public void RequireWrite() => _isStateChanged = true;
@@ -255,7 +258,6 @@ internal sealed class CatalogRow(
     {
         int heldVersion = upgraded.Rejection is null ? 0 : offer.Version;
         Change(_state with { HeldVersion = heldVersion, Rejection = upgraded.Rejection });
-        Bill(upgraded.Fuel);
         if (upgraded.Rejection is not null)
         {
             if (MayLog(""))
@@ -351,8 +353,9 @@ internal sealed class CatalogRow(
         if (!writesState && !changesLabels)
             return commit;
         long usedCalls = _meteredCalls - _state.Calls;
-        long usedFuel = _meteredFuel - _state.Fuel;
-        activation.Tenant.AddUnrecorded(-usedCalls, -usedFuel);
+        long usedFuel = _meteredFuel - _state.Fuel + _extraFuel;
+        AddUnrecorded(-usedCalls, -usedFuel);
+        _extraFuel = 0;
         if (changesLabels)
             commit = commit with
             {
@@ -365,26 +368,21 @@ internal sealed class CatalogRow(
             return commit with { UsedCalls = usedCalls, UsedFuel = usedFuel };
         }
         _state = isPassivated ? Passivated(ActiveState(program), program, now) : ActiveState(program);
-        commit = commit with
-        {
-            State = _state,
-            OriginBlobs = _originBlobs,
-            UsedCalls = usedCalls,
-            UsedFuel = usedFuel + _extraFuel,
-        };
+        commit = commit with { State = _state, OriginBlobs = _originBlobs, UsedCalls = usedCalls, UsedFuel = usedFuel };
         _isStateChanged = false;
         _stateWrittenAt = milliseconds;
         _originBlobs = null;
-        _extraFuel = 0;
         return commit;
     }
 
-    /// <summary>Withdraws the usage that was not committed, which the next activation will count again.</summary>
-    public void Close()
+    /// <summary>Withdraws the usage that was not committed.</summary>
+    /// <param name="isFinal">Whether no other activation follows, which would count the program's work.</param>
+    /// <returns>The usage that would otherwise be lost.</returns>
+    public DeploymentUsage Close(bool isFinal)
     {
-        activation.Tenant.AddUnrecorded(_state.Calls - _meteredCalls, _state.Fuel - _meteredFuel);
-        _meteredCalls = _state.Calls;
-        _meteredFuel = _state.Fuel;
+        (long calls, long fuel) = (_meteredCalls - _state.Calls, _meteredFuel - _state.Fuel);
+        AddUnrecorded(-calls, -fuel - _extraFuel);
+        return new(activation.Template.Deployment, isFinal ? calls : 0, (isFinal ? fuel : 0) + _extraFuel);
     }
 
     private static StoredResult[] ResultsOf(RuntimeCommit taken, TimeSpan retention) =>
@@ -413,6 +411,9 @@ internal sealed class CatalogRow(
             now + TimeSpan.FromTicks(Math.Clamp((now - since).Ticks, BlockedRetry.Ticks, longest.Ticks));
         return program.NextWakeUp < again ? program.NextWakeUp : again;
     }
+
+    private void AddUnrecorded(long calls, long fuel) =>
+        activation.Tenant.AddUnrecorded(activation.Template.Deployment, calls, fuel);
 
     private bool MayLog(string text) => activation.Tenant.Log.Admits(logger, activation.Id.Tenant, text);
 

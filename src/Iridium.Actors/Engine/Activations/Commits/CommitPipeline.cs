@@ -84,7 +84,6 @@ internal sealed class CommitPipeline(
     {
         activation.IsCommitting = false;
         gate.Clear();
-        row.Close();
     }
 
     private void Commit(RuntimeCommit commit, bool isPassivated)

@@ -1,8 +1,6 @@
-using Iridium.Actors.Engine.Diagnostics;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Tenants;
 using Iridium.Runtime.Events;
-using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Engine.Activations;
 
@@ -14,8 +12,7 @@ internal sealed class ProgramStorage(
     ProgramCatalog catalog,
     ProbationTurns turns,
     ClusterClock clock,
-    long nodeId,
-    ILogger logger
+    long nodeId
 )
 {
     /// <summary>Bounds the list of ids in one query, however many callers a program has had.</summary>
@@ -141,9 +138,7 @@ internal sealed class ProgramStorage(
     {
         if (activation.IsNamed)
             return session.Store?.CommitAsync(commit) ?? Task.FromResult(CommitOutcome.Fenced);
-        bool isBilled = commit.UsedFuel > 0 && activation.Template.ProgramKind == ProgramKind.OneShot;
-        if (isBilled && session.Store is { } store)
-            _ = RecordUsageAsync(store, commit);
+        RecordUsage(new("", commit.UsedCalls, commit.UsedFuel), mayCreate: true);
         return Task.FromResult(CommitOutcome.Committed);
     }
 
@@ -169,17 +164,11 @@ internal sealed class ProgramStorage(
         return state;
     }
 
-    private async Task RecordUsageAsync(ProgramStore store, ProgramCommit commit)
+    /// <inheritdoc cref="Tenant.RecordUsageAsync"/>
+    /// <remarks>A prompt is the operator's.</remarks>
+    public void RecordUsage(DeploymentUsage used, bool mayCreate)
     {
-        try
-        {
-            await store
-                .Tenants.AddUsageAsync(activation.Id.Tenant, commit.UsedCalls, commit.UsedFuel)
-                .ConfigureAwait(false);
-        }
-        catch (StoreUnavailableException unavailable)
-        {
-            logger.UsageNotRecorded(activation.Id.Tenant, commit.UsedFuel, unavailable.Message);
-        }
+        if (activation.Template.ProgramKind != ProgramKind.Interactive)
+            _ = activation.Tenant.RecordUsageAsync(used, mayCreate);
     }
 }

@@ -177,8 +177,7 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
         notice switch
         {
             StepNotice.OfFailure failed when LengthOf(failed.Failure) > MaxText => "a failure is too long",
-            StepNotice.Upgraded { Fuel: < 0 or > MaxIncrease } or StepNotice.QueryRan { Fuel: < 0 or > MaxIncrease } =>
-                "it reports an impossible amount of fuel",
+            StepNotice.Upgraded { Fuel: < 0 or > MaxIncrease } => "it reports an impossible amount of fuel",
             StepNotice.WentLive { Calls: < 0 } or StepNotice.WentLive { Fuel: < 0 } => "it reports negative counts",
             StepNotice.Upgraded { Rejection.Length: > MaxText } => "a rejection is too long",
             StepNotice.TasksChanged { Tasks.Length: > MaxTasks } => "it describes too many tasks",

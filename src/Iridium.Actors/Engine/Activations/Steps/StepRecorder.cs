@@ -35,8 +35,7 @@ internal sealed class StepRecorder(
                 CheckCallers();
                 break;
             case StepNotice.TimerFired:
-                row.Bill(TimerFuel);
-                host.SpendFuel(TimerFuel);
+                Bill(TimerFuel);
                 break;
             case StepNotice.Failed failed:
                 row.Note(failed, host.Now);
@@ -53,6 +52,7 @@ internal sealed class StepRecorder(
             case StepNotice.Upgraded upgraded:
                 if (inputs.TakeSentOffer() is not { } offer)
                     return "it was upgraded to a version that it had not been offered";
+                Bill(upgraded.Fuel);
                 row.Note(upgraded, offer);
                 activation.PublishUpgrade(offer.Version, upgraded.Rejection);
                 break;
@@ -66,6 +66,15 @@ internal sealed class StepRecorder(
         long fuel = row.Meter(program, host.Now);
         if (program.IsLive)
             host.SpendFuel(fuel);
+    }
+
+    /// <summary>Charges fuel that is not part of the program's own count.</summary>
+    public void Bill(long fuel)
+    {
+        if (fuel == 0)
+            return;
+        row.Bill(fuel);
+        host.SpendFuel(fuel);
     }
 
     /// <summary>Does the periodic work for a program that may otherwise never commit.</summary>

@@ -250,15 +250,15 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
     private void WriteCatalog(PendingCommit[] commits)
     {
         string tenant = commits[0].Tenant;
-        var usage = new TenantUsage
-        {
-            Programs = commits.Sum(commit => commit.AddedPrograms),
-            Calls = commits.Sum(commit => commit.Commit.UsedCalls),
-            Fuel = commits.Sum(commit => commit.Commit.UsedFuel),
-        };
+        long programs = commits.Sum(commit => commit.AddedPrograms);
+        DeploymentUsage[] used = DeploymentUsage.Sum(
+            from pending in commits
+            let commit = pending.Commit
+            select new DeploymentUsage(commit.Program.Origin.Deployment, commit.UsedCalls, commit.UsedFuel)
+        );
         transaction.Subject = commits;
-        if (usage is not { Programs: 0, Calls: 0, Fuel: 0 })
-            TenantTable.AddUsage(transaction, $"name = {tenant}", usage);
+        if (programs != 0 || used.Length > 0)
+            TenantTable.AddUsage(transaction, $"name = {tenant}", programs, used);
         foreach (PendingCommit pending in commits)
         {
             transaction.Subject = pending.Alone;

@@ -251,10 +251,7 @@ internal sealed class Deletions(SqlDatabase database)
         transaction.Add($"DELETE FROM iridium_program WHERE instance IN {instances}");
         OriginTable.DeleteUnused(transaction, [.. programs.Select(program => program.Origin).Distinct()]);
         foreach (IGrouping<long, LockedProgram> tenant in programs.GroupBy(program => program.Tenant))
-        {
-            var freed = new TenantUsage { Programs = -tenant.Count() };
-            TenantTable.AddUsage(transaction, $"id = {tenant.Key}", freed);
-        }
+            TenantTable.AddUsage(transaction, $"id = {tenant.Key}", programs: -tenant.Count());
     }
 
     /// <summary>Notifies the program's watchers, and drops the calls that a successor would otherwise get.</summary>

@@ -58,9 +58,8 @@ internal sealed record UsageRecount(long Tenant, long Repairs, long Counted, lon
         {
             SqlText fence =
                 $"UPDATE iridium_tenant SET recounts = recounts + 1 WHERE id = {Tenant} AND recounts = {Repairs}";
-            var difference = new TenantUsage { Programs = Actual - Counted };
             if (await transaction.ExecuteAsync(fence) > 0)
-                TenantTable.AddUsage(transaction, $"id = {Tenant}", difference);
+                TenantTable.AddUsage(transaction, $"id = {Tenant}", programs: Actual - Counted);
             return true;
         });
 }

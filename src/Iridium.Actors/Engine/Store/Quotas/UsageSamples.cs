@@ -17,6 +17,9 @@ internal sealed class UsageSamples(SqlDatabase database)
     /// <summary>Keeps a usage history small by listing only the highest-ranked tenants.</summary>
     private const int MaxTenants = 20;
 
+    /// <summary>Without a bound, a tenant could slow every sum of its usage by trying ever new names.</summary>
+    internal const int MaxUsageRows = 10_000;
+
     private const int Hour = 60;
 
     private static readonly SqlText Gains =
@@ -179,9 +182,31 @@ internal sealed class UsageSamples(SqlDatabase database)
                 """
             );
         }
+        long[] ids = [.. tenants.Select(tenant => tenant.Id)];
+        await MergeDeletedAsync(transaction, ids);
         Expire(transaction, 1, end - MinuteRetention);
         Expire(transaction, Hour, end - UsageHistory.Retention);
-        return [.. tenants.Select(tenant => tenant.Id)];
+        return ids;
+    }
+
+    /// <summary>Moves the usage of deployments that do not exist to the rest, for tenants with too many rows.</summary>
+    private static async ValueTask MergeDeletedAsync(SqlTransaction transaction, long[] tenants)
+    {
+        SqlText crowded =
+            $"SELECT tenant FROM iridium_usage WHERE tenant IN {tenants} GROUP BY 1 HAVING COUNT(*) > {MaxUsageRows}";
+        foreach (long id in await transaction.QueryAsync(crowded, row => row.Long("tenant")))
+        {
+            List<(long Programs, long Calls, long Fuel)> rows = await transaction.QueryAsync(
+                $"""
+                DELETE FROM iridium_usage WHERE tenant = {id} AND deployment <> ''
+                    AND deployment NOT IN (SELECT name FROM iridium_deployment WHERE tenant = {id})
+                RETURNING programs, calls, fuel
+                """,
+                row => (row.Long("programs"), row.Long("calls"), row.Long("fuel"))
+            );
+            var rest = new DeploymentUsage("", rows.Sum(row => row.Calls), rows.Sum(row => row.Fuel));
+            TenantTable.AddUsage(transaction, $"id = {id}", rows.Sum(row => row.Programs), rest);
+        }
     }
 
     /// <summary>It can delete more rows than one sample adds, so expired rows cannot accumulate.</summary>

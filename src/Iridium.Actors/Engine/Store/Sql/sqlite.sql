@@ -114,11 +114,12 @@ CREATE TABLE iridium_tenant (
 -- A tenant's usage is the sum of its rows. A transaction adds to a slot that no other holds, and so never waits.
 CREATE TABLE iridium_usage (
     tenant INTEGER NOT NULL,
+    deployment TEXT NOT NULL,               -- Empty for the rest. Only calls and fuel are divided by it.
     slot INTEGER NOT NULL,
     programs INTEGER NOT NULL,
     calls INTEGER NOT NULL,
     fuel INTEGER NOT NULL,
-    PRIMARY KEY (tenant, slot)
+    PRIMARY KEY (tenant, deployment, slot)
 );
 
 -- What a tenant's usage has gained in a minute or an hour.

@@ -49,6 +49,23 @@ internal sealed class TenantTable(SqlDatabase database)
         FROM iridium_tenant
         """;
 
+    private readonly Batcher<(string Tenant, DeploymentUsage Used, bool Creates), bool> _usage = new(
+        database,
+        lanes: 2,
+        batch => database.WriteAsync("usage", transaction =>
+            {
+                // Two statements of one transaction must not add to the same row; see AddIndependent.
+                foreach (var items in batch.GroupBy(item => item.Tenant))
+                {
+                    if (items.Any(item => item.Creates))
+                        Create(transaction, items.Key);
+                    DeploymentUsage[] used = DeploymentUsage.Sum(items.Select(item => item.Used));
+                    AddUsage(transaction, $"name = {items.Key} AND deleted_by IS NULL", programs: 0, used);
+                }
+                return ValueTask.FromResult(new bool[batch.Length]);
+            })
+    );
+
     public Task<TenantDescription?> FindAsync(string tenant) =>
         database.FindAsync($"{Select} WHERE name = {tenant} AND NOT is_provisional", Read);
 
@@ -128,25 +145,38 @@ internal sealed class TenantTable(SqlDatabase database)
     /// <summary>Adds to a tenant's usage, without waiting for any other transaction.</summary>
     /// <remarks>It takes a row that no other transaction holds, or else a new slot.</remarks>
     /// <param name="tenant">A condition on the tenant's row.</param>
-    public static void AddUsage(SqlTransaction transaction, SqlText tenant, TenantUsage usage) =>
+    /// <param name="used">That of different deployments. However many there are, they take one statement.</param>
+    public static void AddUsage(
+        SqlTransaction transaction,
+        SqlText tenant,
+        long programs,
+        params DeploymentUsage[] used
+    )
+    {
+        List<SqlText> rows = [];
+        foreach ((string name, long calls, long fuel) in used.DefaultIfEmpty(new("", 0, 0)))
+            rows.Add($"SELECT {name} AS deployment, {(rows is [] ? programs : 0)} AS p, {calls} AS c, {fuel} AS f");
+        SqlText free = $"SELECT u.slot {OfTenant} AND u.deployment = n.deployment LIMIT 1 {Db.SkipLocked}";
         transaction.AddIndependent(
             $"""
-            INSERT INTO iridium_usage (tenant, slot, programs, calls, fuel)
-            SELECT id, COALESCE((SELECT u.slot {OfTenant} LIMIT 1 {Db.SkipLocked}), {Random.Shared.NextInt64()}),
-                {usage.Programs}, {usage.Calls}, {usage.Fuel}
-            FROM iridium_tenant WHERE {tenant}
-            ON CONFLICT (tenant, slot) DO UPDATE SET programs = iridium_usage.programs + excluded.programs,
+            INSERT INTO iridium_usage (tenant, deployment, slot, programs, calls, fuel)
+            SELECT id, n.deployment, COALESCE(({free}), {Random.Shared.NextInt64()}), n.p, n.c, n.f
+            FROM iridium_tenant, ({(rows is [var only] ? only : SqlText.Join(" UNION ALL ", rows))}) n WHERE {tenant}
+            ON CONFLICT (tenant, deployment, slot) DO UPDATE SET programs = iridium_usage.programs + excluded.programs,
                 calls = iridium_usage.calls + excluded.calls, fuel = iridium_usage.fuel + excluded.fuel
             """
         );
+    }
 
-    /// <summary>Adds the usage of an unnamed script.</summary>
-    public Task AddUsageAsync(string tenant, long calls, long fuel) => database.WriteAsync("usage", transaction =>
-        {
-            Create(transaction, tenant);
-            AddUsage(transaction, $"name = {tenant}", new TenantUsage { Calls = calls, Fuel = fuel });
-            return ValueTask.FromResult(true);
-        });
+    /// <summary>Adds usage that no commit has. Deleting a deployment causes that for all its active programs.</summary>
+    public Task AddUsageAsync(string tenant, DeploymentUsage used, bool creates = true) =>
+        _usage.RunAsync(tenant, (tenant, used, creates));
+
+    /// <summary>Returns the rows of a tenant's usage. A deployment can have several.</summary>
+    public Task<IReadOnlyList<DeploymentUsage>> ListUsageAsync(string tenant) =>
+        database.QueryAsync<DeploymentUsage>(
+            $"SELECT deployment, calls, fuel FROM iridium_usage WHERE tenant = {RowOf(tenant)}"
+        );
 
     /// <summary>Creates the tenant if necessary, and changes its settings.</summary>
     public Task UpdateAsync(string tenant, TenantChange change) => database.WriteAsync("tenant", async transaction =>
