@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using Iridium.Palladium.Code;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library;
@@ -21,7 +20,7 @@ internal sealed class StandardLibrary : ILibrary
     private const int MaxNameLength = 100;
 
     /// <summary>Types that values have but that no built-in name refers to.</summary>
-    private static readonly FrozenSet<ClassObject> Unnamed = new[] { Classes.Iterator, Classes.Cell }.ToFrozenSet();
+    private static readonly ClassObject[] Unnamed = [Classes.Iterator, Classes.Cell];
 
     /// <summary>Mutable types. Programs recognize them by a <c>__hash__</c> of None.</summary>
     private static readonly ClassObject[] Unhashable =
@@ -178,6 +177,7 @@ internal sealed class StandardLibrary : ILibrary
             .. ChoiceIterator.Types,
         ];
 
+    [Bounded("It builds a static table.")]
     private static void Add(
         Dictionary<ClassObject, Dictionary<string, Value>> members,
         ClassObject type,
@@ -189,6 +189,7 @@ internal sealed class StandardLibrary : ILibrary
             own = [];
             members[type] = own;
         }
+        own.EnsureCapacity(own.Count + table.Members.Count);
         foreach ((string name, Value member) in Own(type.Name, table))
             own[name] = member;
     }

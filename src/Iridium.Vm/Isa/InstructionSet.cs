@@ -1,5 +1,3 @@
-using System.Collections.Frozen;
-
 namespace Iridium.Vm.Isa;
 
 /// <summary>One row of the instruction table.</summary>
@@ -158,7 +156,7 @@ internal static partial class InstructionSet
 
     private static readonly Instruction?[] ByOpcode = Index();
 
-    private static readonly FrozenDictionary<string, Instruction> ByName = Table.ToFrozenDictionary(
+    private static readonly Dictionary<string, Instruction> ByName = Table.ToDictionary(
         row => row.Name,
         StringComparer.OrdinalIgnoreCase
     );

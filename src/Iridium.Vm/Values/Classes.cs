@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using System.Runtime.CompilerServices;
 using static Iridium.Vm.Values.ErrorKind;
 
@@ -7,54 +6,50 @@ namespace Iridium.Vm.Values;
 /// <summary>The built-in types that the VM defines. The library supplies their methods.</summary>
 internal static class Classes
 {
-    public static ClassObject Object { get; } = new("object");
+    private static readonly Dictionary<string, ClassObject> Defined = [];
+
+    public static ClassObject Object { get; } = Define("object");
     public static ClassObject Type { get; } = MakeType();
-    public static ClassObject Int { get; } = new("int", @base: Object);
-    public static ClassObject Bool { get; } = new("bool", @base: Int);
-    public static ClassObject Float { get; } = new("float", @base: Object);
-    public static ClassObject Complex { get; } = new("complex", @base: Object);
-    public static ClassObject None { get; } = new("NoneType", "types", Object);
-    public static ClassObject Ellipsis { get; } = new("ellipsis", "types", Object);
-    public static ClassObject NotImplemented { get; } = new("NotImplementedType", "types", Object);
-    public static ClassObject Str { get; } = new("str", @base: Object);
-    public static ClassObject Bytes { get; } = new("bytes", @base: Object);
-    public static ClassObject ByteArray { get; } = new("bytearray", @base: Object);
-    public static ClassObject Tuple { get; } = new("tuple", @base: Object);
-    public static ClassObject List { get; } = new("list", @base: Object);
-    public static ClassObject Dict { get; } = new("dict", @base: Object);
+    public static ClassObject Int { get; } = Define("int", @base: Object);
+    public static ClassObject Bool { get; } = Define("bool", @base: Int);
+    public static ClassObject Float { get; } = Define("float", @base: Object);
+    public static ClassObject Complex { get; } = Define("complex", @base: Object);
+    public static ClassObject None { get; } = Define("NoneType", "types", Object);
+    public static ClassObject Ellipsis { get; } = Define("ellipsis", "types", Object);
+    public static ClassObject NotImplemented { get; } = Define("NotImplementedType", "types", Object);
+    public static ClassObject Str { get; } = Define("str", @base: Object);
+    public static ClassObject Bytes { get; } = Define("bytes", @base: Object);
+    public static ClassObject ByteArray { get; } = Define("bytearray", @base: Object);
+    public static ClassObject Tuple { get; } = Define("tuple", @base: Object);
+    public static ClassObject List { get; } = Define("list", @base: Object);
+    public static ClassObject Dict { get; } = Define("dict", @base: Object);
 
     /// <summary>
     /// The type of a dict that the host created from an object. Its items can also be read as attributes.
     /// </summary>
-    public static ClassObject Record { get; } = new("Record", "host", Dict);
-    public static ClassObject Set { get; } = new("set", @base: Object);
-    public static ClassObject FrozenSet { get; } = new("frozenset", @base: Object);
-    public static ClassObject Slice { get; } = new("slice", @base: Object);
-    public static ClassObject Range { get; } = new("range", @base: Object);
-    public static ClassObject Iterator { get; } = new("iterator", @base: Object);
-    public static ClassObject Function { get; } = new("function", "types", Object);
-    public static ClassObject NativeFunction { get; } = new("builtin_function_or_method", "types", Object);
-    public static ClassObject Method { get; } = new("method", "types", Object);
-    public static ClassObject Generator { get; } = new("generator", "types", Object);
-    public static ClassObject Coroutine { get; } = new("coroutine", "types", Object);
-    public static ClassObject AsyncGenerator { get; } = new("async_generator", "types", Object);
-    public static ClassObject Module { get; } = new("module", "types", Object);
-    public static ClassObject Cell { get; } = new("cell", "types", Object);
-    public static ClassObject Property { get; } = new("property", @base: Object);
-    public static ClassObject StaticMethod { get; } = new("staticmethod", @base: Object);
-    public static ClassObject ClassMethod { get; } = new("classmethod", @base: Object);
-    public static ClassObject Super { get; } = new("super", @base: Object);
+    public static ClassObject Record { get; } = Define("Record", "host", Dict);
+    public static ClassObject Set { get; } = Define("set", @base: Object);
+    public static ClassObject FrozenSet { get; } = Define("frozenset", @base: Object);
+    public static ClassObject Slice { get; } = Define("slice", @base: Object);
+    public static ClassObject Range { get; } = Define("range", @base: Object);
+    public static ClassObject Iterator { get; } = Define("iterator", @base: Object);
+    public static ClassObject Function { get; } = Define("function", "types", Object);
+    public static ClassObject NativeFunction { get; } = Define("builtin_function_or_method", "types", Object);
+    public static ClassObject Method { get; } = Define("method", "types", Object);
+    public static ClassObject Generator { get; } = Define("generator", "types", Object);
+    public static ClassObject Coroutine { get; } = Define("coroutine", "types", Object);
+    public static ClassObject AsyncGenerator { get; } = Define("async_generator", "types", Object);
+    public static ClassObject Module { get; } = Define("module", "types", Object);
+    public static ClassObject Cell { get; } = Define("cell", "types", Object);
+    public static ClassObject Property { get; } = Define("property", @base: Object);
+    public static ClassObject StaticMethod { get; } = Define("staticmethod", @base: Object);
+    public static ClassObject ClassMethod { get; } = Define("classmethod", @base: Object);
+    public static ClassObject Super { get; } = Define("super", @base: Object);
 
     private static readonly ClassObject[] Errors = MakeErrors();
 
     /// <summary>All built-in types by name, including exceptions.</summary>
-    public static FrozenDictionary<string, ClassObject> ByName { get; } =
-        typeof(Classes)
-            .GetProperties()
-            .Where(property => property.PropertyType == typeof(ClassObject))
-            .Select(property => (ClassObject)property.GetValue(null)!)
-            .Concat(Errors)
-            .ToFrozenDictionary(type => type.Name);
+    public static IReadOnlyDictionary<string, ClassObject> ByName => Defined;
 
     public static ClassObject Of(ErrorKind kind) => Errors[(int)kind];
 
@@ -70,9 +65,13 @@ internal static class Classes
         : tag == Value.BooleanTag ? Bool
         : None;
 
+    [Bounded("It builds a static table.")]
+    private static ClassObject Define(string name, string module = "builtins", ClassObject? @base = null) =>
+        Defined[name] = new ClassObject(name, module, @base);
+
     private static ClassObject MakeType()
     {
-        var type = new ClassObject("type", @base: Object);
+        ClassObject type = Define("type", @base: Object);
         type.Shape.Class = type;
         Object.Shape.Class = type;
         return type;
@@ -85,7 +84,7 @@ internal static class Classes
         foreach (ErrorKind kind in Enum.GetValues<ErrorKind>())
         {
             ClassObject parent = kind == BaseException ? Object : classes[(int)ParentOf(kind)];
-            classes[(int)kind] = new ClassObject(kind.ToString(), @base: parent);
+            classes[(int)kind] = Define(kind.ToString(), @base: parent);
         }
         return classes;
     }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 
 namespace Iridium.Vm.Values;
@@ -14,6 +15,9 @@ internal sealed record NativeParameters(
     bool TakesKeywords
 )
 {
+    /// <summary>Most functions have the signature of another, such as <c>self, /</c>.</summary>
+    private static readonly ConcurrentDictionary<string, NativeParameters> Known = new(1, capacity: 512);
+
     /// <summary>
     /// The number of registers that a call needs: the named parameters, plus <c>*rest</c> and <c>**rest</c>.
     /// </summary>
@@ -45,7 +49,9 @@ internal sealed record NativeParameters(
     public bool IsCollector(int place) => TakesRest && place == Positional || TakesKeywords && place == Count - 1;
 
     /// <remarks>Arguments are in declaration order, including the position of <c>*rest</c>.</remarks>
-    public static NativeParameters Parse(string text)
+    public static NativeParameters Of(string text) => Known.GetOrAdd(text, Parse);
+
+    private static NativeParameters Parse(string text)
     {
         var names = new List<string>();
         var defaults = new List<Value>();

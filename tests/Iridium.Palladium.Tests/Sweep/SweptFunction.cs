@@ -32,7 +32,7 @@ internal sealed record SweptFunction(
     }
 
     public static SweptFunction OfPython(string name, Value function) =>
-        new(name, function, NativeParameters.Parse(string.Join(',', ((FunctionObject)function.Ref!).Code.Parameters)));
+        new(name, function, NativeParameters.Of(string.Join(',', ((FunctionObject)function.Ref!).Code.Parameters)));
 
     /// <summary>Whether <c>IRIDIUM_SWEEP</c> is unset, or lists a part of the name.</summary>
     public static bool IsWanted(string name) =>

@@ -1,4 +1,4 @@
-using System.Collections.Frozen;
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Iridium.Vm.Isa;
 
@@ -12,10 +12,7 @@ internal sealed class LibraryIndex
 
     private readonly ILibrary _library;
     private readonly NameMap _builtIns;
-    private readonly System.Collections.Concurrent.ConcurrentDictionary<
-        ClassObject,
-        FrozenDictionary<string, Value>
-    > _members = [];
+    private readonly ConcurrentDictionary<ClassObject, Dictionary<string, Value>> _members = [];
 
     private LibraryIndex(ILibrary library)
     {
@@ -62,7 +59,7 @@ internal sealed class LibraryIndex
     /// <summary>A method listed by several types accepts their common base type as its receiver.</summary>
     private static void SetReceivers(ILibrary library)
     {
-        var receivers = new Dictionary<NativeFunction, ClassObject>();
+        var receivers = new Dictionary<NativeFunction, ClassObject>(library.Members.Values.Sum(own => own.Count));
         foreach ((ClassObject type, IReadOnlyDictionary<string, Value> members) in library.Members)
         {
             foreach (Value member in members.Values)
@@ -166,21 +163,21 @@ internal sealed class LibraryIndex
         public (NativeFunction?, ReturnKind)[]? Operators { get; set; }
     }
 
-    public FrozenDictionary<string, Value> Of(ClassObject type) =>
-        _members.TryGetValue(type, out FrozenDictionary<string, Value>? members)
+    public IReadOnlyDictionary<string, Value> Of(ClassObject type) =>
+        _members.TryGetValue(type, out Dictionary<string, Value>? members)
             ? members
             : _members.GetOrAdd(type, Collect(type));
 
-    private FrozenDictionary<string, Value> Collect(ClassObject type)
+    private Dictionary<string, Value> Collect(ClassObject type)
     {
         var members = new Dictionary<string, Value>();
-        foreach (ClassObject one in type.Mro.Reverse())
+        foreach (ClassObject one in type.Mro)
         {
             if (!_library.Members.TryGetValue(one, out IReadOnlyDictionary<string, Value>? own))
                 continue;
             foreach ((string name, Value member) in own)
-                members[name] = member;
+                members.TryAdd(name, member);
         }
-        return members.ToFrozenDictionary();
+        return members;
     }
 }

@@ -31,7 +31,7 @@ internal sealed class NativeFunction : HeapObject
     {
         Mark = Shared;
         Name = LibraryStrings.Share(name);
-        Parameters = NativeParameters.Parse(parameters);
+        Parameters = NativeParameters.Of(parameters);
         _minArguments = Parameters.MinArguments;
         _maxArguments = Parameters.Positional;
         ParameterCount = Parameters.Count;
