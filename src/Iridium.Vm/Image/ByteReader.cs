@@ -83,6 +83,25 @@ internal class ByteReader(ReadOnlyMemory<byte> bytes)
         });
     }
 
+    /// <summary>Like <see cref="Text"/>, but returns an equal one of some strings, or else adds to them.</summary>
+    public string TextAmong(HashSet<string> known)
+    {
+        Span<char> units = stackalloc char[128];
+        int start = _at;
+        long marked = Number();
+        bool isShortUtf8 = (marked & 1) == 0 && marked >> 1 <= units.Length;
+        if (isShortUtf8)
+        {
+            units = units[..Encoding.UTF8.GetChars(Take(marked >> 1), units)];
+            if (known.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(units, out string? found))
+                return found;
+        }
+        _at = start;
+        string text = Text();
+        known.Add(text);
+        return text;
+    }
+
     public ImageException Invalid(string what) => new($"The data has {what}.");
 
     /// <summary>Reads bytes that have no length prefix.</summary>

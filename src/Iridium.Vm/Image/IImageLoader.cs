@@ -8,5 +8,5 @@ internal interface IImageLoader
 {
     /// <summary>Verifies and decodes the sections of an untrusted image.</summary>
     /// <exception cref="ImageException">A section is invalid.</exception>
-    internal VerifiedImage Load(ReadOnlySpan<byte> data, ReadOnlySpan<byte> code, ProgramFiles files);
+    internal VerifiedImage Load(ReadOnlyMemory<byte> data, ReadOnlySpan<byte> code, ProgramFiles files);
 }

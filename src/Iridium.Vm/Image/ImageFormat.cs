@@ -78,7 +78,7 @@ internal static class ImageFormat
         return whole;
     }
 
-    /// <summary>The inverse of <see cref="Attach"/>. Bytes without a file section are returned unchanged.</summary>
+    /// <summary>The inverse of <see cref="Attach"/>, except that the header keeps the sections' lengths.</summary>
     /// <exception cref="ImageException">The file section is invalid.</exception>
     internal static (ReadOnlyMemory<byte> Image, ProgramFiles Files) Detach(ReadOnlyMemory<byte> whole)
     {
@@ -101,9 +101,7 @@ internal static class ImageFormat
                 throw from.Invalid("too many or too large files");
             bundles.Add(new FileBundle(bundle.ToArray()));
         }
-        byte[] image = bytes[..^(int)length].ToArray();
-        image.AsSpan(BaseLengthOffset..ReadOnlyLengthOffset).Clear();
-        return (image, new ProgramFiles(bundles) { Base = bytes[^(int)baseLength..].ToArray() });
+        return (whole[..^(int)length], new ProgramFiles(bundles) { Base = bytes[^(int)baseLength..].ToArray() });
     }
 
     /// <summary>Reads the length of a section that only a version 2 image has.</summary>

@@ -44,7 +44,7 @@ public static class Verifier
         try
         {
             (ReadOnlyMemory<byte> code, ProgramFiles files) = ImageFormat.Detach(image);
-            return new VerificationResult(Load(code.Span, files, limits ?? Limits.Default, library), null);
+            return new VerificationResult(Load(code, files, limits ?? Limits.Default, library), null);
         }
         catch (ImageException invalid)
         {
@@ -55,12 +55,13 @@ public static class Verifier
     /// <summary>Verifies an image without a file section, and gives it files that are already in memory.</summary>
     /// <exception cref="ImageException">The image is invalid.</exception>
     internal static VerifiedImage Load(
-        ReadOnlySpan<byte> image,
+        ReadOnlyMemory<byte> bytes,
         ProgramFiles files,
         Limits limits,
         IImageLoader? library
     )
     {
+        ReadOnlySpan<byte> image = bytes.Span;
         if (FindHeaderDefect(image, limits) is { } defect)
             throw new ImageException(defect);
         int version = image[ImageFormat.VersionOffset];
@@ -69,7 +70,7 @@ public static class Verifier
         ReadOnlySpan<byte> data = image[ImageFormat.HeaderBytes..codeStart];
         ReadOnlySpan<byte> code = image[codeStart..];
         if (version == InstructionSet.ValueVersion)
-            return library?.Load(data, code, files)
+            return library?.Load(bytes[ImageFormat.HeaderBytes..codeStart], code, files)
                 ?? throw new ImageException(
                     "The image has version 2, which requires a library. Pass one to the verifier."
                 );
@@ -91,7 +92,9 @@ public static class Verifier
         if (version > InstructionSet.ValueVersion)
             return $"The image has version {version}; this machine runs versions 0 to {InstructionSet.ValueVersion}.";
         const int Reserved = ImageFormat.VersionOffset + 1;
-        int dirty = image[Reserved..ImageFormat.ReadOnlyLengthOffset].IndexOfAnyExcept((byte)0);
+        int reservedEnd =
+            version == InstructionSet.ValueVersion ? ImageFormat.BaseLengthOffset : ImageFormat.ReadOnlyLengthOffset;
+        int dirty = image[Reserved..reservedEnd].IndexOfAnyExcept((byte)0);
         if (dirty >= 0)
             return $"Byte {Reserved + dirty} of the header is reserved and must be zero.";
         uint dataLength = BinaryPrimitives.ReadUInt32LittleEndian(image[ImageFormat.ReadOnlyLengthOffset..]);

@@ -28,6 +28,8 @@ internal enum FunctionKind : byte
 /// </remarks>
 internal sealed record FunctionCode
 {
+    private static readonly byte[] NoPositions = [0];
+
     [Bounded("The lexer limits the length of a name.")]
     public required string Name { get; init; }
 
@@ -70,7 +72,14 @@ internal sealed record FunctionCode
     public ImmutableArray<HandlerRange> Handlers { get; init; } = [];
 
     /// <summary>Source positions in instruction order. Each entry applies until the next one.</summary>
-    public ImmutableArray<CodePosition> Positions { get; init; } = [];
+    public ImmutableArray<CodePosition> Positions
+    {
+        get => field.IsDefault ? field = new ImageReader(EncodedPositions).Positions() : field;
+        init;
+    }
+
+    /// <summary>The <see cref="Positions"/> as an image has them. Few functions ever need theirs.</summary>
+    public byte[] EncodedPositions { private get; init; } = NoPositions;
 
     /// <summary>The index of the docstring constant, or -1.</summary>
     public int Documentation { get; init; } = -1;

@@ -57,9 +57,9 @@ internal interface ILibrary : IImageLoader
     byte[] CompileModule(ValueMachine machine, string name) => throw new NotSupportedException();
 
     [Bounded("The limit on the size of an image bounds it, and no program is running yet.")]
-    VerifiedImage IImageLoader.Load(ReadOnlySpan<byte> data, ReadOnlySpan<byte> code, ProgramFiles files)
+    VerifiedImage IImageLoader.Load(ReadOnlyMemory<byte> data, ReadOnlySpan<byte> code, ProgramFiles files)
     {
-        ProgramCode program = ImageLoader.Load(data.ToArray(), code, this);
+        ProgramCode program = ImageLoader.Load(data, code, this);
         program.Files = files;
         return new PythonImage(program);
     }

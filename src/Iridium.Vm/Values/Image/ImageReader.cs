@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Numerics;
+using System.Runtime.InteropServices;
 using Iridium.Vm.Image;
 
 namespace Iridium.Vm.Values;
@@ -9,6 +10,9 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
 {
     /// <summary>The maximum nesting of tuple constants.</summary>
     private const int MaxDepth = 100;
+
+    /// <summary>The names in functions. Most of them, such as <c>self</c>, occur many times.</summary>
+    private readonly HashSet<string> _names = [];
 
     private int _itemsLeft = bytes.Length;
 
@@ -59,8 +63,8 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
     {
         var function = new FunctionCode
         {
-            Name = Text(),
-            QualifiedName = Text(),
+            Name = Name(),
+            QualifiedName = Name(),
             Module = Number(modules - 1, "module"),
             Kind = (FunctionKind)Number(15, "the kind of a function"),
             Registers = Number(255, "the number of registers"),
@@ -72,22 +76,22 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
             Defaults = (int)Signed(),
             Start = start,
             Length = Number(int.MaxValue - start, "the length of a function"),
-            Parameters = Many(from => from.Text()),
+            Parameters = Many(from => from.Name()),
             Captures = [.. Bytes()],
-            Variables = Many(from => (from.Text(), (byte)from.Number(254, "register"))),
+            Variables = Many(from => (from.Name(), (byte)from.Number(254, "register"))),
             Handlers = Many(from => new HandlerRange(
                 (int)from.Number(),
                 (int)from.Number(),
                 (int)from.Number(),
                 (byte)from.Number(254, "register")
             )),
+            EncodedPositions = SkipPositions(),
         };
-        if (function.Captures.Length > 255)
-            throw Invalid("a function with more cells than registers");
-        return function with { Positions = Positions() };
+        return function.Captures.Length <= 255 ? function : throw Invalid("a function with more cells than registers");
     }
 
-    private ImmutableArray<CodePosition> Positions()
+    /// <summary>Reads <see cref="FunctionCode.EncodedPositions"/>.</summary>
+    public ImmutableArray<CodePosition> Positions()
     {
         var positions = ImmutableArray.CreateBuilder<CodePosition>(Count());
         CodePosition last = default;
@@ -106,12 +110,25 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
         return positions.MoveToImmutable();
     }
 
+    /// <returns>The bytes, of which <see cref="Positions"/> can then reject none.</returns>
+    private byte[] SkipPositions()
+    {
+        const long NumbersOfPosition = 5;
+        int start = Position;
+        for (long left = NumbersOfPosition * Count(); left > 0; left--)
+            Number();
+        return All[start..Position].ToArray();
+    }
+
+    private string Name() => InternForUnit is null ? TextAmong(_names) : Text();
+
     private ImmutableArray<T> Many<T>(Func<ImageReader, T> read)
     {
-        var items = ImmutableArray.CreateBuilder<T>(Count());
-        while (items.Count < items.Capacity)
-            items.Add(read(this));
-        return items.MoveToImmutable();
+        int count = Count();
+        T[] items = count == 0 ? [] : new T[count];
+        for (int index = 0; index < count; index++)
+            items[index] = read(this);
+        return ImmutableCollectionsMarshal.AsImmutableArray(items);
     }
 
     private Value[] Constants(int depth)

@@ -40,8 +40,15 @@ internal sealed class ImageStrings
             _filter[Sample(text)] = true;
     }
 
-    public static IEnumerable<string> NamesIn(FunctionCode function) =>
-        [function.Name, function.QualifiedName, .. function.Parameters, .. function.Variables.Select(one => one.Name)];
+    public static IEnumerable<string> NamesIn(FunctionCode function)
+    {
+        yield return function.Name;
+        yield return function.QualifiedName;
+        foreach (string name in function.Parameters)
+            yield return name;
+        foreach ((string name, _) in function.Variables)
+            yield return name;
+    }
 
     /// <summary>Returns the index of that very object, <see cref="ProgramCode.Unnumbered"/>, or -1.</summary>
     public int NumberOf(string text) => _filter[Sample(text)] ? _numbers.GetValueOrDefault(text, -1) : -1;

@@ -23,7 +23,7 @@ internal sealed class BaseSnapshot
     /// <summary>An upgrade links many images that have the same files.</summary>
     private static readonly ConditionalWeakTable<ProgramFiles, BaseSnapshot> Known = [];
 
-    private readonly SnapshotDelta _delta;
+    private readonly SnapshotOutline _outline;
     private long _liveBytes;
 
     private BaseSnapshot(ByteReader from)
@@ -38,7 +38,7 @@ internal sealed class BaseSnapshot
             var kind = (Numbered)from.Number(SnapshotOutline.Kinds - 1, "a kind");
             uses.Add(new NumberUse(at, kind, from.Number(int.MaxValue, "a number") - 1));
         }
-        _delta = new SnapshotDelta(new SnapshotOutline(Bytes, uses));
+        _outline = new SnapshotOutline(Bytes, uses);
     }
 
     /// <summary>The build of the VM that has run the code.</summary>
@@ -49,6 +49,8 @@ internal sealed class BaseSnapshot
 
     /// <summary>The snapshot itself.</summary>
     public byte[] Bytes { get; }
+
+    private SnapshotDelta Delta => field ??= new SnapshotDelta(_outline);
 
     /// <summary>The size of a restored machine's objects, which is measured once.</summary>
     public long LiveBytesOf(PythonMachine copy) =>
@@ -86,9 +88,9 @@ internal sealed class BaseSnapshot
 
     /// <param name="snapshot">At most <see cref="MaxStateBytes"/>.</param>
     public void WriteDelta(byte[] snapshot, List<NumberUse> uses, ByteWriter to) =>
-        _delta.Encode(new SnapshotOutline(snapshot, uses), to);
+        Delta.Encode(new SnapshotOutline(snapshot, uses), to);
 
     /// <remarks>A snapshot has fewer definitions than bytes, so an outline is at most twice as long.</remarks>
     /// <exception cref="ImageException">The delta is corrupt.</exception>
-    public byte[] ReadDelta(ByteReader from) => _delta.Decode(from, maxCopied: 2 * (Bytes.Length + MaxGrowthBytes));
+    public byte[] ReadDelta(ByteReader from) => Delta.Decode(from, maxCopied: 2 * (Bytes.Length + MaxGrowthBytes));
 }

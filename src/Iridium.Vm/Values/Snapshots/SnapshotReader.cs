@@ -20,6 +20,7 @@ internal sealed class SnapshotReader : ObjectVisitor
     private readonly List<Shape> _shapes = [];
     private readonly List<CodeUnit> _units = [];
     private readonly List<HashTable> _keys = [];
+    private HeapObject? _current;
     private long _spare;
     private int _nesting;
 
@@ -101,7 +102,9 @@ internal sealed class SnapshotReader : ObjectVisitor
     public override void Visit(ref FunctionBody field)
     {
         field = ReadFunction(_from.Number());
-        field.Prepare();
+        // A frame or a generator is inside its code. A function is decoded at its first call, as after its `def`.
+        if (_current is not FunctionObject)
+            field.Prepare();
     }
 
     public override void VisitTracedFunction(ref int number) => number = ReadFunction(_from.Signed()).Number;
@@ -164,7 +167,7 @@ internal sealed class SnapshotReader : ObjectVisitor
     {
         for (int number = 0; number < _objects.Count; number++)
         {
-            HeapObject item = _objects[number];
+            HeapObject item = _current = _objects[number];
             Visit(ref item.Identity);
             item.Visit(this);
             // A query's image has more modules, and those that were loaded at run time follow them.
