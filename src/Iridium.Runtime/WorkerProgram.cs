@@ -120,7 +120,7 @@ internal static class WorkerProgram
         private readonly int _maxFrameBytes;
         private readonly WireWriter _frames = new();
         private readonly Lock _writing = new();
-        private readonly SemaphoreSlim _flushRequested = new(0);
+        private readonly AutoResetEvent _flushRequested = new(false);
 
         public AnswerStream(Stream stream, int maxFrameBytes)
         {
@@ -145,7 +145,7 @@ internal static class WorkerProgram
             if (!hasMore || isFull)
                 Flush();
             else if (isFirst)
-                _flushRequested.Release();
+                _flushRequested.Set();
         }
 
         private void Append(Answer answer)
@@ -168,7 +168,7 @@ internal static class WorkerProgram
         {
             while (true)
             {
-                _flushRequested.Wait();
+                _flushRequested.WaitOne();
                 Flush();
             }
         }

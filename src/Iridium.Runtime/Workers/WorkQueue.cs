@@ -14,27 +14,36 @@ internal sealed class WorkQueue<T>(Func<T, Answer> handle, Action<Answer, bool> 
     private readonly FairQueue<T> _queue = new();
     private readonly SemaphoreSlim _workArrived = new(0);
     private readonly Lock _lock = new();
+
+    /// <summary>
+    /// The threads that have had no work yet. They do not spin while they wait, and one is woken only if all the others
+    /// are busy, so a worker with one request at a time uses one thread's stack.
+    /// </summary>
+    private readonly Stack<ManualResetEventSlim> _unused = [];
+
     private int _sleeping;
 
     /// <summary>Starts the threads, and returns when each of them has run <paramref name="prepare"/>.</summary>
+    /// <remarks>It must precede <see cref="Add"/>.</remarks>
     public void Start(string name, int threads, Action? prepare = null)
     {
-        var prepared = new SemaphoreSlim(0);
         for (int thread = 0; thread < threads; thread++)
         {
+            var prepared = new ManualResetEventSlim(prepare is null, spinCount: 0);
+            var needed = new ManualResetEventSlim(false, spinCount: 0);
+            _unused.Push(needed);
             new Thread(() =>
             {
                 prepare?.Invoke();
-                prepared.Release();
-                Serve();
+                prepared.Set();
+                Serve(needed);
             })
             {
                 Name = name,
                 IsBackground = true,
             }.UnsafeStart();
-        }
-        for (int thread = 0; prepare is not null && thread < threads; thread++)
             prepared.Wait(stopped);
+        }
     }
 
     /// <summary>Queues an item. It does not block.</summary>
@@ -44,16 +53,21 @@ internal sealed class WorkQueue<T>(Func<T, Answer> handle, Action<Answer, bool> 
         {
             _queue.Add(tenant, item);
             if (_sleeping == 0)
+            {
+                if (_unused.TryPop(out ManualResetEventSlim? needed))
+                    needed.Set();
                 return;
+            }
             _sleeping--;
         }
         _workArrived.Release();
     }
 
-    private void Serve()
+    private void Serve(ManualResetEventSlim needed)
     {
         try
         {
+            needed.Wait(stopped);
             while (!stopped.IsCancellationRequested)
             {
                 if (!TryServeNext())
