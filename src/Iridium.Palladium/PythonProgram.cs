@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Upgrades;
 using Iridium.Vm.Execution;
@@ -400,8 +399,7 @@ public sealed partial class PythonProgram
                 (_host.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalMilliseconds
             ),
             HostRequestKind.Random => new HostReply.Number(
-                (int?)_host.Random?.NextInt64(int.MinValue, 1L + int.MaxValue)
-                    ?? BitConverter.ToInt32(RandomNumberGenerator.GetBytes(4))
+                (int?)_host.Random?.NextInt64(int.MinValue, 1L + int.MaxValue) ?? HostHeap.UnpredictableNumber()
             ),
             _ => new HostReply.End(),
         };

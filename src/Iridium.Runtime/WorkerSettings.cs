@@ -64,7 +64,8 @@ internal sealed record WorkerSettings(int Parent, int Threads, bool UsesJit, lon
             // The filter hides the machine's free memory. The collector would often take it for full, and work far
             // harder.
             ["DOTNET_GCTotalPhysicalMemory"] = $"{AddressSpaceBytes:X}",
-            // With 4 MiB, a native worker would collect its new library before its first event.
+            // With 4 MiB, a native worker would collect its new library and image during the first event of a script
+            // that imports requests, and with 6 MiB before the tenth (benchmark `workers`).
             ["DOTNET_GCgen0size"] = $"{(IsNative ? 8 : 16) << 20:X}",
             // A worker has its application's runtimeconfig.json, but scripts must not pay for extra collections.
             ["DOTNET_GCConserveMemory"] = "0",

@@ -1,6 +1,5 @@
 using System.IO.Compression;
 using System.Reflection;
-using System.Security.Cryptography;
 using Iridium.Palladium;
 using Iridium.Palladium.Code;
 using Iridium.Runtime.Execution;
@@ -8,6 +7,7 @@ using Iridium.Runtime.Protocol;
 using Iridium.Runtime.Wire;
 using Iridium.Runtime.Workers;
 using Iridium.Vm.Execution;
+using Iridium.Vm.Image;
 using Iridium.Vm.Jit;
 
 namespace Iridium.Runtime;
@@ -36,11 +36,11 @@ internal static class WorkerWarmUp
     }
 
     /// <summary>Does the same for a native worker, which has no code to load or to compile.</summary>
-    public static void PrepareNative(string[] literals)
+    public static void PrepareNative()
     {
-        Vm.Values.LibraryStrings.InternLiterals(literals);
         ProgramCompiler.WarmUp(buildsPrelude: false);
-        LoadNativeLibraries();
+        // This opens /dev/urandom.
+        _ = Guid.NewGuid();
     }
 
     private static void LoadReferences(Assembly assembly, HashSet<string> seen)
@@ -60,8 +60,7 @@ internal static class WorkerWarmUp
 
     private static void LoadNativeLibraries()
     {
-        _ = SHA256.HashData([0]);
-        _ = RandomNumberGenerator.GetBytes(1);
+        _ = Hashes.Instance.Sha256([0]);
         _ = Guid.NewGuid();
 
         _ = new NullabilityInfoContext();

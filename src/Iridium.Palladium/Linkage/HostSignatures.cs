@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Security.Cryptography;
 using System.Text;
 using Iridium.Vm.Image;
 using Iridium.Vm.Values;
@@ -65,7 +64,7 @@ internal static class HostSignatures
             : null;
 
     public static string HashOf(ProgramCode program) =>
-        Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', Of(program)))), 0, 8);
+        Convert.ToHexString(Hashes.Instance.Sha256(Encoding.UTF8.GetBytes(string.Join('\n', Of(program)))), 0, 8);
 
     private static Table TableOf(ProgramCode program) => Tables.GetValue(program.Base, Read);
 

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Syntax;
 
@@ -64,7 +65,7 @@ internal static class Words
     /// <summary>Longer operators precede their prefixes.</summary>
     private static readonly string[] Operators =
     [
-        .. Arithmetic.Select(sign => string.Intern($"{sign}=")),
+        .. Arithmetic.Select(sign => LibraryStrings.Intern($"{sign}=")),
         "->",
         "~",
         .. Arithmetic,

@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
-using System.Security.Cryptography;
 using System.Text;
 using Iridium.Palladium;
 using Iridium.Palladium.Code;
 using Iridium.Palladium.Errors;
 using Iridium.Runtime.Execution;
 using Iridium.Runtime.Testing;
+using Iridium.Vm.Image;
 
 namespace Iridium.Runtime.Backtests;
 
@@ -202,7 +202,7 @@ internal sealed class BacktestCluster(
             settings.Options
         );
         // The seed does not depend on the version, so that random numbers make no difference between the two.
-        byte[] seed = SHA256.HashData(Encoding.UTF8.GetBytes(name));
+        byte[] seed = Hashes.Instance.Sha256(Encoding.UTF8.GetBytes(name));
         var program = ProgramRuntime.Create(context, seed, settings.Limits);
         copy.Follow(program);
         return program;

@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Globalization;
 using System.Runtime.InteropServices;
 
 namespace Iridium.Runtime.Confinement;
@@ -11,6 +12,8 @@ internal static class LinuxConfinement
 {
     /// <summary>The variable that tells a worker that it has started itself again.</summary>
     private const string RestartedVariable = "IRIDIUM_WORKER_RESTARTED";
+
+    private const string Threads = "/proc/self/task";
 
     /// <summary>Workers yield to the node, so that its heartbeats are never late.</summary>
     private const int Niceness = 5;
@@ -27,7 +30,6 @@ internal static class LinuxConfinement
     private const int RlimitAddressSpace = 9;
 
     // These system calls are recent enough to have the same numbers on all architectures.
-    private const int CloseRange = 436;
     private const int LandlockCreateRuleset = 444;
     private const int LandlockRestrictSelf = 446;
 
@@ -55,9 +57,8 @@ internal static class LinuxConfinement
     private static bool IsX64 => RuntimeInformation.ProcessArchitecture == Architecture.X64;
 
     /// <summary>
-    /// Restricts the process and starts its program again, unless that has been done. Most of these restrictions apply
-    /// only to the calling thread, or must be in place before .NET starts. After <c>execve</c> they hold for the whole
-    /// process.
+    /// Restricts the process, unless that has been done. Most of these restrictions apply only to the calling thread
+    /// and to those that it starts. A process that has other threads already therefore starts its program again.
     /// </summary>
     /// <param name="parent">The node's process id.</param>
     /// <returns>Null if the restrictions are in place; otherwise why they are not.</returns>
@@ -70,10 +71,8 @@ internal static class LinuxConfinement
             _exit(0);
         if (Environment.GetEnvironmentVariable(RestartedVariable) is not null)
             return null;
-        if (ReadCommandLine() is not { } arguments)
+        if (!Directory.Exists(Threads))
             return "/proc is not mounted";
-        string?[] environment = [.. VariablesOf(Environment.GetEnvironmentVariables()), $"{RestartedVariable}=1", null];
-        string program = Environment.ProcessPath!;
         OfferToOomKiller();
         _ = nice(Niceness);
         // Ctrl+C signals a whole process group, and a node that is stopping still needs its workers.
@@ -82,21 +81,9 @@ internal static class LinuxConfinement
             return Failure("prctl(PR_SET_NO_NEW_PRIVS)");
         DropCapabilities();
         ForbidChanges();
-        // CLOSE_RANGE_CLOEXEC in linux/close_range.h.
-        const int CloseOnExec = 4;
-        syscall(CloseRange, 3, -1, CloseOnExec);
+        CloseInheritedDescriptors();
         addressSpaceBytes = Math.Min(addressSpaceBytes, AddressSpaceLimit ?? long.MaxValue);
-        // The running .NET may have reserved more address space than the limit, so the call is compiled before it is
-        // set.
-        _ = execve("", [null], [null]);
-        bool isLimited =
-            setrlimit(RlimitCore, [0, 0]) == 0
-            && setrlimit(RlimitFileSize, [0, 0]) == 0
-            && setrlimit(RlimitAddressSpace, [addressSpaceBytes, addressSpaceBytes]) == 0;
-        if (!isLimited)
-            return Failure("setrlimit");
-        _ = execve(program, arguments, environment);
-        return Failure("execve");
+        return Directory.GetDirectories(Threads).Length == 1 ? Limit(addressSpaceBytes) : Restart(addressSpaceBytes);
     }
 
     /// <summary>
@@ -149,15 +136,43 @@ internal static class LinuxConfinement
             yield return $"{variable.Key}={variable.Value}";
     }
 
-    private static string?[]? ReadCommandLine()
+    private static string? Limit(long addressSpaceBytes) =>
+        setrlimit(RlimitCore, [0, 0]) == 0
+        && setrlimit(RlimitFileSize, [0, 0]) == 0
+        && setrlimit(RlimitAddressSpace, [addressSpaceBytes, addressSpaceBytes]) == 0
+            ? null
+            : Failure("setrlimit");
+
+    /// <returns>Why the program has not been started again.</returns>
+    private static string Restart(long addressSpaceBytes)
     {
-        const string Path = "/proc/self/cmdline";
-        if (!File.Exists(Path))
-            return null;
         // Each argument ends with a zero, so the last part is empty. It becomes the null that ends the list.
-        string?[] arguments = File.ReadAllText(Path).Split('\0');
+        string?[] arguments = File.ReadAllText("/proc/self/cmdline").Split('\0');
         arguments[^1] = null;
-        return arguments;
+        string?[] environment = [.. VariablesOf(Environment.GetEnvironmentVariables()), $"{RestartedVariable}=1", null];
+        string program = Environment.ProcessPath!;
+        // The running .NET may have reserved more address space than the limit, so the call is compiled before it is
+        // set.
+        _ = execve("", [null], [null]);
+        if (Limit(addressSpaceBytes) is { } failure)
+            return failure;
+        _ = execve(program, arguments, environment);
+        return Failure("execve");
+    }
+
+    /// <summary>
+    /// A descriptor that closes at <c>execve</c> cannot have been inherited. It is one of .NET, which still needs it.
+    /// </summary>
+    private static void CloseInheritedDescriptors()
+    {
+        // F_GETFD in asm-generic/fcntl.h. Its only flag is FD_CLOEXEC.
+        const int GetFlags = 1;
+        foreach (string entry in Directory.GetFileSystemEntries("/proc/self/fd"))
+        {
+            int descriptor = int.Parse(Path.GetFileName(entry), CultureInfo.InvariantCulture);
+            if (descriptor > 2 && fcntl(descriptor, GetFlags) == 0)
+                _ = close(descriptor);
+        }
     }
 
     /// <summary>When the machine runs out of memory, the kernel ends a worker before it ends the node.</summary>
@@ -204,8 +219,10 @@ internal static class LinuxConfinement
         long reachesOtherProcesses = version >= 6 ? 0b11 : 0;
         long[] handled = [WritesCreatesAndRemoves | truncates, bindsAndConnects, reachesOtherProcesses];
         long ruleset = syscall(LandlockCreateRuleset, handled, handled.Length * sizeof(long), 0);
-        if (ruleset >= 0)
-            syscall(LandlockRestrictSelf, ruleset, 0, 0);
+        if (ruleset < 0)
+            return;
+        syscall(LandlockRestrictSelf, ruleset, 0, 0);
+        _ = close((int)ruleset);
     }
 
     [DllImport("libc", SetLastError = true)]
@@ -216,6 +233,12 @@ internal static class LinuxConfinement
 
     [DllImport("libc")]
     private static extern int setpgid(int process, int group);
+
+    [DllImport("libc")]
+    private static extern int fcntl(int descriptor, int command);
+
+    [DllImport("libc")]
+    private static extern int close(int descriptor);
 
     [DllImport("libc")]
     private static extern int nice(int increment);

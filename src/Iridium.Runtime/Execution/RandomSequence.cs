@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using System.Security.Cryptography;
+using Iridium.Vm.Image;
 
 namespace Iridium.Runtime.Execution;
 
@@ -18,7 +18,7 @@ internal sealed class RandomSequence(ReadOnlyMemory<byte> secret, long position)
     public long Position { get; set; } = position;
 
     /// <summary>The program's public id. It does not reveal the secret.</summary>
-    public Guid ProgramId => new(SHA256.HashData(secret.Span).AsSpan(0, 16));
+    public Guid ProgramId => new(Hashes.Instance.Sha256(secret.Span).AsSpan(0, 16));
 
     /// <summary>
     /// Returns a number that cannot be predicted without the secret, as Python's <c>secrets</c> and <c>uuid4</c>
@@ -34,7 +34,7 @@ internal sealed class RandomSequence(ReadOnlyMemory<byte> secret, long position)
             Span<byte> counter = stackalloc byte[sizeof(long) + 16];
             BinaryPrimitives.WriteInt64LittleEndian(counter, index);
             input.TryWriteBytes(counter[sizeof(long)..]);
-            HMACSHA512.HashData(secret.Span, counter, _block ??= new byte[HMACSHA512.HashSizeInBytes]);
+            _block = Hashes.Instance.HmacSha512(secret.Span, counter);
         }
         return BinaryPrimitives.ReadInt32LittleEndian(_block.AsSpan((int)offset * sizeof(int)));
     }

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Security.Cryptography;
 using Google.Protobuf;
 using Iridium.Palladium;
 using Iridium.Palladium.Code;
@@ -467,7 +466,7 @@ internal class VirtualCluster(
         };
         return ProgramRuntime.Create(
             new ProgramContext(id, template, image, RuntimeOptions.Default) { IsDurable = false },
-            RandomNumberGenerator.GetBytes(16),
+            Guid.NewGuid().ToByteArray(),
             recorded
         );
     }

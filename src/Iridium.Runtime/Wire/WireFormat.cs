@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
@@ -7,6 +8,7 @@ using Google.Protobuf;
 using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Execution;
 using Iridium.Runtime.Workers;
+using static System.Diagnostics.CodeAnalysis.DynamicallyAccessedMemberTypes;
 
 namespace Iridium.Runtime.Wire;
 
@@ -14,10 +16,14 @@ namespace Iridium.Runtime.Wire;
 /// <param name="Read">Throws <see cref="InvalidDataException"/> unless it returns a complete value of the type.</param>
 internal sealed record Codec(Action<WireWriter, object> Write, Func<WireReader, object> Read);
 
+/// <summary>A field of a record. Its accessors take a struct in its box.</summary>
+/// <param name="Type">The type of its values. It is not <see cref="Nullable{T}"/>.</param>
+internal sealed record Field(Type Type, bool MayBeNull, Func<object, object?> Get, Action<object, object?> Set);
+
 /// <summary>
 /// Encodes the records of the worker protocol, field by field. A node and its workers are the same build, so the
 /// records are the only definition of the format, and it has no names or versions. Fields and cases are ordered by
-/// name, because a native worker does not know the order of their declarations.
+/// name, because reflection promises no order.
 /// </summary>
 /// <remarks>
 /// The data never names a type: each field's declared type decides what is read, and an abstract type has a closed list
@@ -43,7 +49,7 @@ internal static class WireFormat
         ],
     };
 
-    private static readonly ConcurrentDictionary<Type, Codec> Codecs = new()
+    private static readonly Dictionary<Type, Codec> Scalars = new()
     {
         [typeof(bool)] = new((to, value) => to.Number((bool)value ? 1 : 0), from => from.Number(0, 1) == 1),
         [typeof(int)] = new((to, value) => to.Number((int)value), from => (int)from.Number(int.MinValue, int.MaxValue)),
@@ -81,11 +87,13 @@ internal static class WireFormat
         ),
     };
 
+    private static readonly ConcurrentDictionary<Type, Codec> Codecs = new(Scalars);
+
     /// <summary>
-    /// Supplies what <see cref="CasesOf"/> would find, before any message is encoded. Searching the assembly took a
-    /// third of a native worker's CPU time up to its first event.
+    /// Replaces reflection, which took a seventh of a native worker's CPU time up to its first event. The generated
+    /// code calls the methods that <see cref="Reflect"/> does, with the arguments that it would find.
     /// </summary>
-    public static void ListCases(Type type, Type[] cases) => ListedCases[type] = cases;
+    public static Func<Type, Codec>? Generated { get; set; }
 
     public static void Write<T>(WireWriter to, T message)
         where T : notnull => Of(typeof(T)).Write(to, message);
@@ -113,15 +121,8 @@ internal static class WireFormat
         return found;
     }
 
-    /// <summary>Describes the whole format. Two processes understand each other if they return the same.</summary>
-    public static IEnumerable<string> Describe()
-    {
-        var nullability = new NullabilityInfoContext();
-        return from type in TypesIn(typeof((WorkerMessage, Answer)))
-            let fields = IsRecord(type) ? FieldsOf(type) : []
-            let names = fields.Select(field => MayBeNull(field, nullability) ? $"{field.Name}?" : field.Name)
-            select $"{type}: {string.Join(' ', PartsOf(type))} {string.Join(' ', names)}";
-    }
+    /// <summary>Whether a type has a codec of its own, which no reflection builds.</summary>
+    public static bool IsScalar(Type type) => Scalars.ContainsKey(type);
 
     private static IEnumerable<Type> PartsOf(Type type) =>
         ItemTypeOf(type) is { } item ? [item]
@@ -129,14 +130,14 @@ internal static class WireFormat
         : IsRecord(type) ? FieldsOf(type).Select(field => field.FieldType)
         : [];
 
-    private static Codec Of(Type type) => Codecs.GetOrAdd(type, Create);
+    private static Codec Of(Type type) => Codecs.GetOrAdd(type, Generated ?? Reflect);
 
-    private static Codec Create(Type type)
+    private static Codec Reflect(Type type)
     {
         if (type.IsEnum)
-            return EnumCodec(type);
+            return EnumCodec(type, [.. Enum.GetValues(type).Cast<Enum>()]);
         if (type.IsAssignableTo(typeof(IMessage)))
-            return ProtobufCodec(type);
+            return ProtobufCodec(() => (IMessage)Activator.CreateInstance(type)!);
         if (ItemTypeOf(type) is { } item)
             return (Codec)
                 typeof(WireFormat)
@@ -144,8 +145,13 @@ internal static class WireFormat
                     .MakeGenericMethod(item)
                     .Invoke(null, [type.IsValueType])!;
         if (type.IsAbstract)
-            return UnionCodec(type);
-        return IsRecord(type) ? RecordCodec(type) : throw new NotSupportedException($"{type} is not plain data.");
+            return UnionCodec(CasesOf(type));
+        if (!IsRecord(type))
+            throw new NotSupportedException($"{type} is not plain data.");
+        IEnumerable<Field> fields =
+            from field in FieldsOf(type)
+            select new Field(TypeOf(field), MayBeNull(field), field.GetValue, field.SetValue);
+        return RecordCodec(type, [.. fields]);
     }
 
     private static bool IsRecord(Type type)
@@ -178,29 +184,43 @@ internal static class WireFormat
     }
 
     /// <remarks>A delegate is behavior of the node, such as the predicate of a retry policy, and is not sent.</remarks>
-    private static IEnumerable<FieldInfo> FieldsOf(Type type) =>
+    public static IEnumerable<FieldInfo> FieldsOf(Type type) =>
         (type.BaseType is { } inherited ? FieldsOf(inherited) : []).Concat(
             type.GetFields(Members | BindingFlags.DeclaredOnly)
                 .Where(field => !field.FieldType.IsAssignableTo(typeof(Delegate)))
                 .OrderBy(field => field.Name, StringComparer.Ordinal)
         );
 
-    private static Codec EnumCodec(Type type) =>
-        new(
+    public static Type TypeOf(FieldInfo field) => Nullable.GetUnderlyingType(field.FieldType) ?? field.FieldType;
+
+    public static bool MayBeNull(FieldInfo field)
+    {
+        if (field.FieldType.IsValueType)
+            return TypeOf(field) != field.FieldType;
+        // The field of the property Name is called <Name>k__BackingField.
+        string name = field.Name.TrimStart('<').Split('>')[0];
+        return field.DeclaringType!.GetProperty(name, Members | BindingFlags.DeclaredOnly) is { } property
+            && new NullabilityInfoContext().Create(property).ReadState == NullabilityState.Nullable;
+    }
+
+    public static Codec EnumCodec(Type type, IConvertible[] values)
+    {
+        long[] numbers = Array.ConvertAll(values, value => value.ToInt64(null));
+        return new Codec(
             (to, value) => to.Number(((IConvertible)value).ToInt64(null)),
             from =>
-            {
-                object value = Enum.ToObject(type, from.Number(int.MinValue, int.MaxValue));
-                return Enum.IsDefined(type, value) ? value : throw WireReader.Invalid($"an undefined {type.Name}");
-            }
+                Array.IndexOf(numbers, from.Number()) is >= 0 and var index
+                    ? values[index]
+                    : throw WireReader.Invalid($"an undefined {type.Name}")
         );
+    }
 
-    private static Codec ProtobufCodec(Type type) =>
+    public static Codec ProtobufCodec(Func<IMessage> create) =>
         new(
             (to, value) => to.Bytes(((IMessage)value).ToByteArray()),
             from =>
             {
-                var message = (IMessage)Activator.CreateInstance(type)!;
+                IMessage message = create();
                 try
                 {
                     message.MergeFrom(from.Bytes());
@@ -208,7 +228,7 @@ internal static class WireFormat
                 }
                 catch (InvalidProtocolBufferException)
                 {
-                    throw WireReader.Invalid($"an invalid {type.Name}");
+                    throw WireReader.Invalid($"an invalid {message.GetType().Name}");
                 }
             }
         );
@@ -242,10 +262,8 @@ internal static class WireFormat
         );
     }
 
-    private static Codec UnionCodec(Type type)
-    {
-        Type[] cases = CasesOf(type);
-        return new Codec(
+    public static Codec UnionCodec(Type[] cases) =>
+        new(
             (to, value) =>
             {
                 int index = Array.IndexOf(cases, value.GetType());
@@ -254,39 +272,29 @@ internal static class WireFormat
             },
             from => Of(cases[from.Number(0, cases.Length - 1)]).Read(from)
         );
-    }
 
-    private static Codec RecordCodec(Type type)
+    public static Codec RecordCodec(
+        [DynamicallyAccessedMembers(PublicConstructors | NonPublicConstructors)] Type type,
+        Field[] fields
+    )
     {
-        var nullability = new NullabilityInfoContext();
-        FieldInfo[] fields = [.. FieldsOf(type)];
-        Part[] parts = Array.ConvertAll(fields, field => new Part(field.FieldType, MayBeNull(field, nullability)));
+        Part[] parts = Array.ConvertAll(fields, field => new Part(field.Type, field.MayBeNull));
         return new Codec(
             (to, value) =>
             {
                 for (int index = 0; index < fields.Length; index++)
-                    parts[index].Write(to, fields[index].GetValue(value));
+                    parts[index].Write(to, fields[index].Get(value));
             },
             from =>
             {
                 from.Enter();
                 object value = RuntimeHelpers.GetUninitializedObject(type);
                 for (int index = 0; index < fields.Length; index++)
-                    fields[index].SetValue(value, parts[index].Read(from));
+                    fields[index].Set(value, parts[index].Read(from));
                 from.Leave();
                 return value;
             }
         );
-    }
-
-    private static bool MayBeNull(FieldInfo field, NullabilityInfoContext nullability)
-    {
-        if (field.FieldType.IsValueType)
-            return Nullable.GetUnderlyingType(field.FieldType) is not null;
-        // The field of the property Name is called <Name>k__BackingField.
-        string name = field.Name.TrimStart('<').Split('>')[0];
-        return field.DeclaringType!.GetProperty(name, Members | BindingFlags.DeclaredOnly) is { } property
-            && nullability.Create(property).ReadState == NullabilityState.Nullable;
     }
 
     /// <summary>
@@ -294,7 +302,7 @@ internal static class WireFormat
     /// </summary>
     private sealed class Part(Type type, bool mayBeNull)
     {
-        private Codec Codec => field ??= Of(Nullable.GetUnderlyingType(type) ?? type);
+        private Codec Codec => field ??= Of(type);
 
         public void Write(WireWriter to, object? value)
         {

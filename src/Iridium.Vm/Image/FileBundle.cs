@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Security.Cryptography;
 
 namespace Iridium.Vm.Image;
 
@@ -39,7 +38,7 @@ internal sealed class FileBundle
     public ReadOnlyMemory<byte> Bytes { get; }
 
     /// <summary>The SHA-256 hash of <see cref="Bytes"/>.</summary>
-    public ReadOnlyMemory<byte> Hash => _hash ??= SHA256.HashData(Bytes.Span);
+    public ReadOnlyMemory<byte> Hash => _hash ??= Hashes.Instance.Sha256(Bytes.Span);
 
     /// <summary>Creates a bundle from a copy of some files.</summary>
     /// <param name="files">The content of each file by its relative path, such as <c>shop/data/rates.csv</c>.</param>

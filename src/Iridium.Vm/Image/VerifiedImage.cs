@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Image;
@@ -103,14 +102,7 @@ public class VerifiedImage
 
     private byte[] ComputeHash()
     {
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        hash.AppendData([(byte)Version]);
-        hash.AppendData(BitConverter.GetBytes(CodeStart));
-        hash.AppendData(BitConverter.GetBytes(LengthOf(_data)));
-        foreach (byte[] part in _data.Concat(_code))
-            hash.AppendData(part);
-        foreach (FileBundle bundle in Files.Bundles)
-            hash.AppendData(bundle.Hash.Span);
-        return hash.GetHashAndReset();
+        byte[] head = [(byte)Version, .. BitConverter.GetBytes(CodeStart), .. BitConverter.GetBytes(LengthOf(_data))];
+        return Hashes.Instance.Sha256([head, .. _data, .. _code, .. Files.Bundles.Select(bundle => bundle.Hash)]);
     }
 }

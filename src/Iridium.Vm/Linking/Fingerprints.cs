@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using System.Security.Cryptography;
+using Iridium.Vm.Image;
 using Iridium.Vm.Isa;
 using Iridium.Vm.Values;
 
@@ -57,7 +57,7 @@ internal sealed class Fingerprints(ProgramCode program, Func<int, string> nameOf
                     break;
             }
         }
-        return (_known[number] = BinaryPrimitives.ReadUInt128LittleEndian(SHA256.HashData(to.Written))).Value;
+        return (_known[number] = BinaryPrimitives.ReadUInt128LittleEndian(Hashes.Instance.Sha256(to.Written))).Value;
     }
 
     /// <summary>A search could find two functions that agree in half of the bits.</summary>

@@ -115,7 +115,7 @@ internal sealed class CodePoints(Meter meter)
     {
         string[] strings = new string[256];
         for (int code = 0; code < strings.Length; code++)
-            strings[code] = string.Intern(((char)code).ToString());
+            strings[code] = LibraryStrings.Intern(((char)code).ToString());
         return strings;
     }
 

@@ -47,6 +47,38 @@ public sealed class NativeMigrationTests : IDisposable
         Assert.NotNull(_pool.Launcher.NativePath);
     }
 
+    /// <summary>
+    /// Each kind of worker has its own hash functions, and its own way to tell the library's strings from copies, which
+    /// a program's memory includes.
+    /// </summary>
+    [NativeFact]
+    public async Task Both_kinds_of_worker_derive_the_same_numbers_and_count_and_store_the_same_state()
+    {
+        const string Source = """
+            import hashlib, operator, random, secrets, time
+            random.seed("text")
+            kept = [KeyError.__name__, str.split.__name__, operator.iadd.__name__, repr(None), "Key" + "Error"[:9]]
+            try:
+                open("missing")
+            except OSError as error:
+                kept.append(error.strerror)
+            for _ in range(3):
+                print(secrets.token_hex(), random.random(), hashlib.sha256(b"x" * 200).hexdigest())
+                time.sleep(1)
+            """;
+        byte[] image = PythonScript.Compile(Source, "script.py").Image!;
+        List<string> ofManaged = [];
+        List<string> ofNative = [];
+
+        Outcome expected = await RunAsync(image, int.MaxValue, [Start(isNative: false)], ofManaged);
+        Outcome actual = await RunAsync(image, int.MaxValue, [Start(isNative: true)], ofNative);
+
+        Assert.Equal(0, expected.ExitCode);
+        Assert.Equal(expected, actual);
+        Assert.Equal(ofManaged, ofNative);
+        Assert.NotNull(_pool.Launcher.NativePath);
+    }
+
     private static async Task<T> AskAsync<T>(Worker worker, WorkerRequest request)
         where T : WorkerResponse
     {
@@ -69,7 +101,8 @@ public sealed class NativeMigrationTests : IDisposable
     }
 
     /// <summary>Runs a script in virtual time. Each step is in the next worker, from the latest snapshot.</summary>
-    private async Task<Outcome> RunAsync(byte[] bytes, int sliceFuel, Worker[] workers)
+    /// <param name="states">Receives the memory and the snapshot after each step.</param>
+    private async Task<Outcome> RunAsync(byte[] bytes, int sliceFuel, Worker[] workers, List<string>? states = null)
     {
         var image = Blob.Of(bytes);
         var template = Template.For(new ImageCache().Verify(image), image.Hash, "script.py", ProgramKind.OneShot);
@@ -101,6 +134,7 @@ public sealed class NativeMigrationTests : IDisposable
             StepResult result = await AskAsync<StepResult>(worker, step);
             worker.Notify(new WorkerNotice.Close(step.Program));
             output += string.Concat(result.Commit!.Output.Where(chunk => !chunk.IsError).Select(chunk => chunk.Text));
+            states?.Add($"{result.State.LiveBytes} {Convert.ToHexString(result.Commit.Snapshot ?? [])}");
             if (result.State.End is { } end)
                 return new Outcome(output, result.State.Fuel, end.Code);
             var snapshot = new StoredEntry(result.Commit.SequenceNr, now, result.Commit.Snapshot);

@@ -28,8 +28,20 @@ public sealed class NativeWorkerTests : IDisposable
         string[] managed = await ReadConfinementAsync(path: null);
 
         Assert.Contains("Seccomp:\t2", managed);
+        Assert.Contains("OOM score 1000", managed);
         Assert.Equal(managed, await ReadConfinementAsync(NativeWorker.Find()));
         Assert.Equal(managed, await ReadConfinementAsync(_copy));
+    }
+
+    [NativeFact]
+    public async Task A_native_worker_restricts_itself_without_starting_again()
+    {
+        using var launcher = new WorkerLauncher("");
+        using Process worker = await launcher.StartAsync(Settings);
+        await worker.StandardOutput.BaseStream.ReadExactlyAsync(new byte[1]).AsTask().WaitAsync(TestNode.Patience);
+
+        string environment = await File.ReadAllTextAsync($"/proc/{worker.Id}/environ");
+        Assert.DoesNotContain("RESTARTED", environment, StringComparison.Ordinal);
     }
 
     [NativeFact]
@@ -128,17 +140,31 @@ public sealed class NativeWorkerTests : IDisposable
     /// <summary>Returns what the kernel reports about a ready worker, and about any of its threads.</summary>
     private static async Task<string[]> ReadConfinementAsync(string? path)
     {
+        const string Inherited = "/etc/passwd";
         using var launcher = new WorkerLauncher("") { NativePath = path };
+        launcher.Starting = start =>
+        {
+            string[] command = ["-c", $"exec \"$0\" \"$@\" 9<{Inherited}", start.FileName];
+            foreach ((int place, string argument) in command.Index())
+                start.ArgumentList.Insert(place, argument);
+            start.FileName = "/bin/sh";
+        };
         using Process worker = await launcher.StartAsync(Settings);
         await worker.StandardOutput.BaseStream.ReadExactlyAsync(new byte[1]).AsTask().WaitAsync(TestNode.Patience);
         Assert.Equal(path, launcher.NativePath);
-        string[] names = ["Seccomp:", "NoNewPrivs", "CapEff", "CapPrm", "Max address", "Max file size", "Max core"];
+        Assert.DoesNotContain(new DirectoryInfo($"/proc/{worker.Id}/fd").GetFileSystemInfos(), descriptor =>
+            descriptor.LinkTarget == Inherited
+        );
+        string[] names = ["Seccomp", "NoNewPrivs", "Cap", "Max address", "Max file size", "Max core", "OOM", "Nice"];
         List<string> lines = [.. await File.ReadAllLinesAsync($"/proc/{worker.Id}/limits")];
+        lines.Add($"OOM score {(await File.ReadAllTextAsync($"/proc/{worker.Id}/oom_score_adj")).Trim()}");
         foreach (string thread in Directory.GetDirectories($"/proc/{worker.Id}/task"))
         {
             try
             {
                 lines.AddRange(await File.ReadAllLinesAsync($"{thread}/status"));
+                // It is the seventeenth field after the name; see proc_pid_stat(5).
+                lines.Add($"Nice {(await File.ReadAllTextAsync($"{thread}/stat")).Split(") ")[^1].Split(' ')[16]}");
             }
             catch (IOException)
             {

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
-using System.Security.Cryptography;
 using System.Text;
 using Google.Protobuf;
+using Iridium.Vm.Image;
 
 namespace Iridium.Runtime.Execution;
 
@@ -177,9 +177,7 @@ internal sealed class Causation(string name, ReadOnlyMemory<byte> secret, CauseS
         Span<byte> input = stackalloc byte[32];
         cause.TryWriteBytes(input);
         Pack(position, salt).TryWriteBytes(input[16..]);
-        Span<byte> hash = stackalloc byte[HMACSHA256.HashSizeInBytes];
-        HMACSHA256.HashData(key, input, hash);
-        return new Guid(hash[..16]);
+        return new Guid(Hashes.Instance.HmacSha256(key, input).AsSpan(0, 16));
     }
 
     private void Begin(RuntimeMachine machine, Guid cause)

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
-using System.Security.Cryptography;
 using System.Text;
 using Google.Protobuf;
 using Iridium.Palladium;
@@ -46,7 +45,7 @@ internal sealed partial class Template
 
     public bool HasSubjectHandlers => Array.Exists(ParsedHandlers, handler => handler.Kind != HandlerKind.Own);
 
-    public static string HashOf(ReadOnlySpan<byte> blob) => Convert.ToHexStringLower(SHA256.HashData(blob));
+    public static string HashOf(ReadOnlySpan<byte> blob) => Convert.ToHexStringLower(Hashes.Instance.Sha256(blob));
 
     /// <summary>Returns a template for one module of an image.</summary>
     /// <param name="hash">The hash under which the image is stored.</param>

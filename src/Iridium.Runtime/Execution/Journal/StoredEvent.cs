@@ -1,11 +1,11 @@
 using System.IO.Hashing;
-using System.Security.Cryptography;
 using System.Text;
 using Google.Protobuf;
 using Iridium.Palladium.Code;
 using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Failures;
 using Iridium.Runtime.Protocol;
+using Iridium.Vm.Image;
 
 namespace Iridium.Runtime.Execution;
 
@@ -114,7 +114,7 @@ internal sealed partial class StoredEvent
             .Select(handler =>
             {
                 string identity = $"{Source}\n{Id}\n{salt}\n{deployment}\n{handler.Function}";
-                byte[] hash = SHA256.HashData(Encoding.UTF8.GetBytes(identity));
+                byte[] hash = Hashes.Instance.Sha256(Encoding.UTF8.GetBytes(identity));
                 string key = Convert.ToHexStringLower(hash, 0, 16);
                 string instance = handler.Kind == HandlerKind.Own ? EventNames.OwnKeyPrefix + key[..20] : Subject;
                 string target = instance.Length == 0 ? deployment : $"{deployment}/{instance}";

@@ -1,7 +1,7 @@
-using System.Security.Cryptography;
 using System.Text;
 using Iridium.Palladium.Code;
 using Iridium.Palladium.Exchange;
+using Iridium.Vm.Image;
 
 namespace Iridium.Runtime.Execution;
 
@@ -26,7 +26,7 @@ internal sealed partial class Recurrence
                 .. timer.Call.Arguments.Span,
             ]
             : Encoding.UTF8.GetBytes($"name\n{options.Name}");
-        rule.Identity = Convert.ToBase64String(SHA256.HashData(identity), 0, 15);
+        rule.Identity = Convert.ToBase64String(Hashes.Instance.Sha256(identity), 0, 15);
         if (options.Name is not null)
             rule.Name = options.Name.AsStored();
         return rule;

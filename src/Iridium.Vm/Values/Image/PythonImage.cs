@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
 using Iridium.Vm.Isa;
@@ -34,7 +33,7 @@ internal sealed class PythonImage(ProgramCode program)
         IEnumerable<string> sources = own.Select(module => $"{module.Source!.Length} {module.Source}");
         if (only is null)
             sources = sources.Concat(Files.Bundles.Select(bundle => Convert.ToHexString(bundle.Hash.Span)));
-        return SHA256.HashData(
+        return Hashes.Instance.Sha256(
             System.Text.Encoding.UTF8.GetBytes(string.Concat(sources.Order(StringComparer.Ordinal)))
         );
     }

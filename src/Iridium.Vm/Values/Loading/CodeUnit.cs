@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using Iridium.Vm.Image;
 using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
@@ -56,7 +57,7 @@ internal sealed unsafe class CodeUnit
     public byte[] Image { get; }
 
     /// <summary>The SHA-256 hash of <see cref="Image"/>.</summary>
-    public byte[] Hash => field ??= System.Security.Cryptography.SHA256.HashData(Image);
+    public byte[] Hash => field ??= Hashes.Instance.Sha256(Image);
 
     public UnitPlace Place { get; }
 

@@ -38,9 +38,9 @@ internal sealed record OperatorNames(string Symbol, string Method, string Reflec
         )
             table[(int)opcode] = new(
                 symbol,
-                string.Intern($"__{name}__"),
-                string.Intern($"__r{name}__"),
-                string.Intern($"__i{name}__")
+                LibraryStrings.Intern($"__{name}__"),
+                LibraryStrings.Intern($"__r{name}__"),
+                LibraryStrings.Intern($"__i{name}__")
             );
         table[(int)Opcode.Addiv] = table[(int)Opcode.Addv];
         table[(int)Opcode.Eqv] = new("==", "__eq__", "__eq__");

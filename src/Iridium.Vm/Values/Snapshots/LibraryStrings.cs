@@ -19,16 +19,13 @@ internal sealed class LibraryStrings
     private static readonly ConcurrentDictionary<string, bool> Registered = new(ReferenceEqualityComparer.Instance);
     private static readonly ConcurrentDictionary<System.Reflection.Assembly, LibraryStrings> ByAssembly = new();
 
-    /// <summary>Null unless <see cref="InternLiterals"/> has been called.</summary>
-    private static int? _maxInternedLength;
-
     /// <summary>The contents of the literals. An entry gets the interned object when it is first asked for.</summary>
     private readonly Dictionary<string, string?[]> _literals = [];
     private readonly int _maxLength;
 
     private LibraryStrings(System.Reflection.Assembly library)
     {
-        if (_maxInternedLength is not null)
+        if (FindLiteral is not null)
             return;
         foreach (string text in LiteralsOf(typeof(LibraryStrings).Assembly).Concat(LiteralsOf(library)))
         {
@@ -38,11 +35,10 @@ internal sealed class LibraryStrings
     }
 
     /// <summary>
-    /// Native AOT neither lists literals nor interns them. A native process must therefore pass them here before
-    /// anything else is interned, or a copy would take a literal's place.
+    /// Returns the literal with some content, or null. Native AOT neither lists literals nor interns them, so a native
+    /// process must set this before anything is interned, or a copy would take a literal's place.
     /// </summary>
-    public static void InternLiterals(string[] literals) =>
-        _maxInternedLength = literals.Max(literal => string.Intern(literal).Length);
+    public static Func<string, string?>? FindLiteral { get; set; }
 
     public static LibraryStrings Of(ILibrary library) =>
         ByAssembly.GetOrAdd(library.GetType().Assembly, static assembly => new LibraryStrings(assembly));
@@ -50,20 +46,23 @@ internal sealed class LibraryStrings
     /// <summary>
     /// Returns the process's one object with this content. It is never collected, so do not pass a program's data.
     /// </summary>
+    public static string Intern(string text) => FindLiteral?.Invoke(text) ?? string.Intern(text);
+
+    /// <summary>Like <see cref="Intern"/>, and makes the result one of the library's strings.</summary>
     public static string Share(string text)
     {
+        if (FindLiteral?.Invoke(text) is { } literal)
+            return literal;
         string shared = string.Intern(text);
         Registered.TryAdd(shared, true);
         return shared;
     }
 
-    /// <remarks>Except in native code, <see cref="string.IsInterned"/> would take a process-wide lock.</remarks>
+    /// <remarks><see cref="string.IsInterned"/> would take a process-wide lock.</remarks>
     public bool Contains(string text)
     {
-        if (Registered.ContainsKey(text))
+        if (ReferenceEquals(FindLiteral?.Invoke(text), text) || Registered.ContainsKey(text))
             return true;
-        if (_maxInternedLength is { } maxLength)
-            return text.Length <= maxLength && ReferenceEquals(string.IsInterned(text), text);
         if (text.Length > _maxLength || !_literals.TryGetValue(text, out string?[]? literal))
             return false;
         // A program's own string must not become the interned one, so a copy is offered.

@@ -1,4 +1,4 @@
-using System.Security.Cryptography;
+using Iridium.Vm.Image;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Binary;
@@ -98,7 +98,7 @@ internal sealed class HashObject(ClassObject type, DigestState? state, int size)
         if (self._only is null)
             self._state.Finish(call.Meter, result);
         else
-            SHA256.HashData(self._only.Bytes, result);
+            Hashes.Instance.Sha256(self._only.Bytes).CopyTo(result, 0);
         return result;
     }
 

@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using System.Security.Cryptography;
+using Iridium.Vm.Image;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Files;
@@ -47,7 +47,7 @@ internal sealed class MountedFile
 
     /// <summary>A hash of the content, by which an open file notices that an upgrade has replaced it.</summary>
     public long Stamp =>
-        _stamp != 0 ? _stamp : _stamp = BinaryPrimitives.ReadInt64LittleEndian(SHA256.HashData(Content)) | 1;
+        _stamp != 0 ? _stamp : _stamp = BinaryPrimitives.ReadInt64LittleEndian(Hashes.Instance.Sha256(Content)) | 1;
 
     /// <summary>A time that changes with the content, so that a program's caches notice an upgrade.</summary>
     public double ModifiedAt => IsDirectory ? Modified : Modified + 2 * ((ulong)Stamp >> StampShift);

@@ -1,7 +1,7 @@
 using System.Numerics;
-using System.Security.Cryptography;
 using System.Text;
 using Iridium.Palladium.Library.Arithmetic;
+using Iridium.Vm.Image;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Randomness;
@@ -104,6 +104,6 @@ internal sealed class RandomObject() : LibraryObject(Type)
     private static BigInteger Extend(Meter meter, ReadOnlySpan<byte> seed)
     {
         meter.TakeScratch(2L * seed.Length);
-        return new([.. seed, .. SHA512.HashData(seed)], isUnsigned: true, isBigEndian: true);
+        return new([.. seed, .. Hashes.Instance.Sha512(seed)], isUnsigned: true, isBigEndian: true);
     }
 }
