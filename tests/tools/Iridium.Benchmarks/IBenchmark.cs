@@ -35,6 +35,9 @@ internal sealed record BenchmarkOptions(string Verb, int Rounds, bool NdJson, st
     /// <summary>The <c>iridium</c> executable for cold runs; null for <c>scripts/iridium</c>.</summary>
     public string? Tool { get; init; }
 
+    /// <summary>The <c>iridium</c> executable of another build, whose workers start in turns with ours.</summary>
+    public string? Baseline { get; init; }
+
     /// <summary>
     /// A file of single operations to time instead of <c>Palladium/operations.py</c>, in the same format.
     /// </summary>
@@ -88,6 +91,9 @@ internal sealed record BenchmarkOptions(string Verb, int Rounds, bool NdJson, st
                     break;
                 case "--tool" when value is not null:
                     options = options with { Tool = args[++index] };
+                    break;
+                case "--baseline" when value is not null:
+                    options = options with { Baseline = args[++index] };
                     break;
                 case "--operations" when value is not null:
                     options = options with { Operations = args[++index] };

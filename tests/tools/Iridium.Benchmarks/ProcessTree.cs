@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Runtime.InteropServices;
 
 namespace Iridium.Benchmarks;
 
@@ -19,6 +20,15 @@ internal static class ProcessTree
         // These are utime, stime, cutime and cstime; see proc_pid_stat(5). The name before them can contain spaces.
         string[] times = status[(status.LastIndexOf(')') + 2)..].Split(' ')[11..15];
         return MillisecondsPerTick * times.Sum(ticks => long.Parse(ticks, CultureInfo.InvariantCulture));
+    }
+
+    /// <summary>Returns the CPU time of one process without the rounding to ticks.</summary>
+    public static double ExactCpuMilliseconds(int process)
+    {
+        long[] time = [0, 0];
+        return clock_getcpuclockid(process, out int clock) == 0 && clock_gettime(clock, time) == 0
+            ? time[0] * 1e3 + time[1] / 1e6
+            : throw new InvalidOperationException($"Process {process} has ended.");
     }
 
     /// <summary>
@@ -69,4 +79,10 @@ internal static class ProcessTree
             return "";
         }
     }
+
+    [DllImport("libc")]
+    private static extern int clock_getcpuclockid(int process, out int clock);
+
+    [DllImport("libc")]
+    private static extern int clock_gettime(int clock, [Out] long[] time);
 }

@@ -29,6 +29,7 @@ if (options is null || chosen is null)
         "usage: Iridium.Benchmarks VERB [--rounds N] [--scale X] [--output table|ndjson] [--filter TEXT[,TEXT]]"
     );
     Console.Error.WriteLine("       for palladium: [--cpu-time] [--python PATH] [--tool PATH] [--operations FILE]");
+    Console.Error.WriteLine("       for workers --filter start: [--baseline PATH]");
     foreach (IBenchmark benchmark in benchmarks)
         Console.Error.WriteLine($"  {benchmark.Verb, -13} {benchmark.Summary}");
     return 2;

@@ -13,9 +13,13 @@ namespace Iridium.Benchmarks.Operations;
 /// </summary>
 internal sealed class ToolService : CounterService
 {
+    public const string BinaryVariable = "IRIDIUM_BINARY";
+
     public ToolService(string store, string folder, string alias, params (string Name, string Value)[] variables)
     {
-        string tool = Environment.GetEnvironmentVariable("IRIDIUM_BINARY") ?? StartBenchmark.PrecompileTool();
+        string tool = Array.Find(variables, variable => variable.Name == BinaryVariable).Value
+            ?? Environment.GetEnvironmentVariable(BinaryVariable)
+            ?? StartBenchmark.PrecompileTool();
         int port = FreePort();
         var start = new ProcessStartInfo(
             tool,

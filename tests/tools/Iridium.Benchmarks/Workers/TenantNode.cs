@@ -84,7 +84,7 @@ internal sealed class TenantNode : IDisposable
         _store.Dispose();
     }
 
-    private async Task<string> SendAsync(HttpMethod method, string tenant, string path, object body)
+    public async Task<string> SendAsync(HttpMethod method, string tenant, string path, object body)
     {
         using var request = new HttpRequestMessage(method, $"/api/{path}") { Content = JsonContent.Create(body) };
         request.Headers.Add("Iridium-Tenant", tenant);

@@ -15,12 +15,13 @@ internal sealed class WorkersBenchmark : IBenchmark
     public string Verb => "workers";
 
     public string Summary =>
-        "tenants' workers: --filter first, idle, kill, hostile or many (for which a round takes a minute)";
+        "tenants' workers: --filter start, first, idle, kill, hostile or many (for which a round takes a minute)";
 
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
         (string Filter, Func<IEnumerable<Figure>> Measure)[] parts =
         [
+            ("start", () => WorkerStarts.Measure(options)),
             ("first", () => FirstCalls(options, hasSpare: true)),
             ("first", () => FirstCalls(options, hasSpare: false)),
             ("idle", Idle),
@@ -34,7 +35,7 @@ internal sealed class WorkersBenchmark : IBenchmark
     private static IEnumerable<Figure> FirstCalls(BenchmarkOptions options, bool hasSpare)
     {
         using var node = new TenantNode(hasSpare ? "" : "iridium.isolation.keeps-spare = off");
-        List<double> cpuTimes = [];
+        int calls = 0;
 
         // The node learns from a tenant's worker what kind of spare to keep.
         node.AddTenantAsync("earlier", isDedicated: true).Wait();
@@ -46,17 +47,13 @@ internal sealed class WorkersBenchmark : IBenchmark
         yield return hasSpare
             ? Duel.Run("a tenant's first call, with a spare", "ms", options.Rounds, FirstCall, "50").Single()
             : Duel.Run("a tenant's first call, without a spare", "ms", options.Rounds, FirstCall, "400").Single();
-        if (!hasSpare)
-            yield return Duel.Once("a worker's CPU time until then", "ms", () => Duel.Median(cpuTimes));
 
         double FirstCall()
         {
-            string tenant = tenants[cpuTimes.Count];
+            string tenant = tenants[calls++];
             if (hasSpare)
                 node.WaitForSpare();
-            double time = node.AddAsync(tenant, key: 0, total: 1).Result;
-            cpuTimes.Add(ProcessTree.CpuMilliseconds(node.WorkerOf(tenant).ProcessId));
-            return time;
+            return node.AddAsync(tenant, key: 0, total: 1).Result;
         }
     }
 
