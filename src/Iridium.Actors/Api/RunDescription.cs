@@ -1,6 +1,6 @@
 namespace Iridium.Actors;
 
-/// <summary>One call, one timer, or an event at one handler. Its texts are shortened.</summary>
+/// <summary>A call, a timer, a send, or an event at one handler. Its texts are shortened.</summary>
 public sealed record RunDescription
 {
     /// <summary>Identifies the run. A later run has a higher number.</summary>
@@ -15,19 +15,22 @@ public sealed record RunDescription
     /// <summary>The function that it calls, such as a handler.</summary>
     public required string Function { get; init; }
 
+    /// <summary>The program to which it sends the call; <see langword="null"/> if its own program runs it.</summary>
+    public string? Target { get; init; }
+
     /// <summary>What has become of it.</summary>
     public required RunStatus Status { get; init; }
 
-    /// <summary>The id of its event; <see langword="null"/> for a call or a timer.</summary>
+    /// <summary>The id of its event, or of the event whose handler has set or sent it, if any.</summary>
     public string? Event { get; init; }
 
     /// <summary>The type of its event, if it has one.</summary>
     public string? EventType { get; init; }
 
-    /// <summary>The subject of its event, if that has one.</summary>
+    /// <summary>The subject of its event or of its instance, if it has one.</summary>
     public string? Subject { get; init; }
 
-    /// <summary>When it started, or when it was queued if it has not.</summary>
+    /// <summary>When it started, or when it was queued or its timer was set if it has not.</summary>
     public required DateTimeOffset StartedAt { get; init; }
 
     /// <summary>When it ended; <see langword="null"/> if it has not.</summary>
@@ -45,7 +48,7 @@ public sealed record RunDescription
     public string? WaitingLine { get; init; }
 
     /// <summary>
-    /// When its wait ends at the latest; <see langword="null"/> if it does not wait, or has no deadline.
+    /// When its timer is due, or its wait ends at the latest; <see langword="null"/> if it has no deadline.
     /// </summary>
     public DateTimeOffset? WaitsUntil { get; init; }
 
@@ -67,6 +70,9 @@ public sealed record RunStep
     /// <summary>When it began; <see langword="null"/> for a line and for output.</summary>
     public DateTimeOffset? Time { get; init; }
 
+    /// <summary>When the timer that it has set is due; <see langword="null"/> if it has set none.</summary>
+    public DateTimeOffset? DueAt { get; init; }
+
     /// <summary>Whether it is a call or a wait that has not ended.</summary>
     public bool IsPending { get; init; }
 
@@ -85,7 +91,7 @@ public sealed record RunStep
 /// <summary>What a <see cref="RunStep"/> is.</summary>
 public enum RunStepKind
 {
-    /// <summary>A call that can change something outside: a host function, a request, an event or a message.</summary>
+    /// <summary>What can change something outside: a host function, a request, an event, a send or a timer.</summary>
     Effect = 0,
 
     /// <summary>A call of a host function that is marked read-only.</summary>
@@ -112,7 +118,7 @@ public sealed record RunQuery
     /// <summary>The name of its program, such as <c>rules/ticket-7</c>.</summary>
     public string? Program { get; init; }
 
-    /// <summary>The subject of its event.</summary>
+    /// <summary>The subject of its event or of its instance.</summary>
     public string? Subject { get; init; }
 
     /// <summary>The id of its event.</summary>

@@ -126,6 +126,27 @@ internal sealed class TimelineRecorder : IRuntimeObserver
         Begin(KeyOf(call), entry, call.Arguments);
     }
 
+    public void TimerChanged(ScheduledCall timer, RunStatus status, string reason)
+    {
+        // A schedule also sets itself again, which is no step of any run.
+        if (status != RunStatus.Waiting || timer.SetBy != _runtime.Current.HostCalls + 1)
+            return;
+        TimelineEntry entry = Step($"timer {timer.Call.Function}", program: null) with
+        {
+            End = Position,
+            DueAt = _runtime.Journal.Clock.ToWall(timer.Due),
+        };
+        ByteString arguments = timer.Call.Arguments;
+        Marks.Add(
+            new(new Unpaired(), IsEnd: true, entry.Time, () =>
+                entry with
+                {
+                    Arguments = _preview.Arguments(arguments.Memory),
+                }
+            )
+        );
+    }
+
     public void TurnEnded() => NoteWaits();
 
     public void CallFinished(Call? call, CallResult result)

@@ -142,10 +142,10 @@ internal sealed class UpgradeHost(
     public void ApplyTimers(ProgramTimers timers)
     {
         foreach (ScheduledCall timer in _timers.Values)
-            schedule.AddTimer(timer);
+            timers.Add(timer);
         // A missed timer has fired at the activation, and its call is queued.
         foreach (long number in _cancelled)
-            timers.Cancel(new HostCallRequest.CancelTimer(Id.ToString(), number), running: null);
+            timers.Cancel(new HostCallRequest.CancelTimer(Id.ToString(), number), "An upgrade", running: null);
     }
 
     private static HeldCall Held(string kind, Call call) => new(kind, call.Function, call.Arguments.Memory);

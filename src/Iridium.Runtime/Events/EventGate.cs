@@ -1,8 +1,10 @@
 using System.Text.Json;
 using Iridium.Palladium.Code;
+using Iridium.Palladium.Debugging;
 using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Execution;
 using Iridium.Runtime.Protocol;
+using Iridium.Runtime.Runs;
 using Iridium.Vm.Image;
 using Iridium.Vm.Values;
 
@@ -73,6 +75,13 @@ internal sealed class EventGate(
         : _next is not { } next || !TakesSubjectEvents ? null
         : IsBehindSerial(next) && !HasOtherHandlers(next.Mark) ? null
         : next.PublishedAt;
+
+    /// <summary>Whether each of its timers is a run from the commit that sets it.</summary>
+    /// <remarks>It must not depend on the node's offers, because a replay gives the timers their keys.</remarks>
+    public bool ListsTimers => _state.HasStarted || (!_isOwn && context.Template.HasSubjectHandlers);
+
+    /// <summary>The subject of the instance's events; empty if they have none, or if it gets none.</summary>
+    public string Subject => !_isOwn && ListsTimers ? context.Id.Key : _state.Subject;
 
     /// <summary>Whether the instance exists for one event, and that is done with.</summary>
     private bool IsFinished => _isInformed && _isOwn && _state.HasStarted && !IsHeld && !inbox.SerialCalls.Any();
@@ -325,6 +334,8 @@ internal sealed class EventGate(
         _state.UnsettledAt = Math.Max(0, call.Event?.PublishedAt ?? 0);
         if (call.Event is not null)
             (_state.HasStarted, _state.Depth) = (true, call.Depth);
+        if (call.Event is not null && _isOwn)
+            _state.Subject = CallPreview.FieldOf(RunLog.EventOf(call), "subject").String ?? "";
     }
 
     /// <summary>Returns the result of a call that must not start; otherwise null.</summary>

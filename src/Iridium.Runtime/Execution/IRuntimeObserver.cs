@@ -10,6 +10,15 @@ internal interface IRuntimeObserver
     /// <summary>A timer of a live program has fired this long after its time.</summary>
     void TimerFired(TimeSpan lateness) { }
 
+    /// <summary>A timer has been set, or has been removed before its call has started.</summary>
+    void TimerChanged(ScheduledCall timer, RunStatus status, string reason = "") { }
+
+    /// <summary>A send, or a message about a call, is about to leave for another program.</summary>
+    void MessagePosted(ScheduledCall message) { }
+
+    /// <summary>Such a message of a live program has had its final response.</summary>
+    void MessageEnded(ScheduledCall message, Protocol.IResponse response) { }
+
     void CallStarted(Call call) { }
 
     /// <param name="call">Null for a service's top-level code.</param>

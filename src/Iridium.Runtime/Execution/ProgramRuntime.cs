@@ -550,14 +550,16 @@ internal sealed class ProgramRuntime
         }
         if (Host.Schedule.FindUndelivered(number) is not { } message)
             return;
-        if (Host.Operations.FindByMessage(message.Cancels) is { } cancelled)
+        if (Host.Operations.FindByMessage(message.Call.Cancels) is { } cancelled)
         {
             // The callee's time to end counts from here.
             Journal.Advance(now);
             Journal.RecordTime();
-            if (message.IsInquiry && response is not Done)
+            if (message.Call.IsInquiry && response is not Done)
                 GiveUp(cancelled);
         }
+        Journal.Advance(now);
+        Journal.Observer?.MessageEnded(message, response);
         Record(new JournalRecord { MessageDelivered = number });
         Tick(now);
     }
@@ -854,7 +856,7 @@ internal sealed class ProgramRuntime
                 Inbox.RequestCancellation(CallKey.Parse(record.CancellationRequested), record.By);
                 break;
             case { HasOccurrenceSkipped: true }:
-                Host.TakeDue(record.OccurrenceSkipped);
+                Host.Skip(record.OccurrenceSkipped);
                 break;
             case { HasTimerFired: true }:
                 Host.Fire(record.TimerFired, Execution.Current);

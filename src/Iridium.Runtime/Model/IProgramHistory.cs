@@ -263,6 +263,9 @@ internal sealed record TimelineEntry(TimelineEntryKind Kind, string Name, long S
         Kind is TimelineEntryKind.Call or TimelineEntryKind.Timer
         || (IsStep && (Kind != TimelineEntryKind.Wait || Arguments.Length > 0));
 
+    /// <summary>For a step that sets a timer, when that is due; otherwise <see langword="null"/>.</summary>
+    public DateTimeOffset? DueAt { get; init; }
+
     /// <summary>For a move, the alias of the new owner node; otherwise <see langword="null"/>.</summary>
     public string? Node { get; init; }
 

@@ -6,7 +6,7 @@ public enum RunStatus
     /// <summary>Its code is running.</summary>
     Running = 0,
 
-    /// <summary>It has started, and waits for something such as a timer or a host function.</summary>
+    /// <summary>It waits, such as for a host function, for the time of its timer, or for its target.</summary>
     Waiting = 1,
 
     /// <summary>Its function has returned.</summary>
@@ -27,6 +27,6 @@ public enum RunStatus
     /// <summary>Its event waits to be delivered.</summary>
     Queued = 7,
 
-    /// <summary>It has never started, because the deployment's handlers have changed.</summary>
+    /// <summary>It has never started, because the handlers have changed, or its schedule was still busy.</summary>
     Skipped = 8,
 }

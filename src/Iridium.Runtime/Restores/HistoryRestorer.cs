@@ -37,6 +37,11 @@ internal sealed class HistoryRestorer(RecordedHistory history, ImageCache images
             present.RunningCall is { } call && kept.Contains(ProgramRun.KeyOf(call))
                 ? [RunLog.Describe(present, call, present.Output.End)]
                 : [];
+        IEnumerable<ProgramRun> schedules = past
+            .Timers.Except(present.Host.Schedule.Timers)
+            .Where(timer => timer.Call.Run != 0)
+            .Select(timer => RunLog.Describe(present, timer));
+        waiting = [.. waiting, .. schedules];
         RuntimeCommit commit = present.RestoreTo(past, kept, started, request.Change, request.Now);
         return new PastRestored(commit with { Runs = waiting }, hasLostEntries, [.. kept]);
     }

@@ -189,8 +189,13 @@ internal static class RestoreMerge
             if (pending.TryGetValue(timer.Number, out ScheduledCall? same) && same.SetBy == timer.SetBy)
                 return same;
             // A schedule that has been replaced comes back, and so does one of the restored top-level code.
-            bool returns = timer.Recurrence is { } rule && (same is not null || rule.IsTopLevel);
-            return returns ? new ScheduledCall(timer) { Due = Math.Max(timer.Due, same?.Due ?? 0) } : null;
+            if (timer.Recurrence is not { } rule || (same is null && !rule.IsTopLevel))
+                return null;
+            var returned = new ScheduledCall(timer) { Due = Math.Max(timer.Due, same?.Due ?? 0) };
+            // The run that it had at that point has ended, so its next occurrence needs a key that is new.
+            if (timer.Call.Run != 0)
+                returned.Call.Run = ProgramRun.KeyOf(0, present.Journal.SequenceNr, timer.Number, returned.Due);
+            return returned;
         }
     }
 

@@ -120,7 +120,7 @@ internal sealed class RetryBuilder(
         commit = commit with
         {
             WaitingSince = copy.WaitingSince,
-            Runs = [.. DescribeRuns(replay)],
+            Runs = [.. DescribeTimers(state, present), .. DescribeRuns(replay)],
             // A shorter timeout in the new code can have ended a step whose approval is still open.
             SettledHostCalls = [.. commit.SettledHostCalls, .. inFlight.Except(NumbersInFlight(state))],
         };
@@ -210,6 +210,20 @@ internal sealed class RetryBuilder(
             .Read(program.Current.Machine, 0, new VariableQuery(Count: MaxComparedVariables))
             .Variables.DistinctBy(variable => variable.Name)
             .ToDictionary(variable => variable.Name);
+
+    /// <summary>Returns the runs of the timers that the retry takes back or sets. It changes their keys.</summary>
+    private IEnumerable<ProgramRun> DescribeTimers(ProgramSnapshot state, ProgramSnapshot present)
+    {
+        foreach (ScheduledCall timer in RetryMerge.AdoptTimerRuns(state, present))
+            yield return RunLog.Describe(Present, timer) with
+            {
+                Status = RunStatus.Cancelled,
+                EndedAt = request.Now,
+                Outcome = "A retry has taken back its timer.",
+            };
+        foreach (ScheduledCall timer in state.Timers.Except(present.Timers).Where(one => one.Call.Run != 0))
+            yield return RunLog.Describe(Present, timer);
+    }
 
     /// <summary>Returns the run that is retried, the one that continues it, and those that end in the retry.</summary>
     private IEnumerable<ProgramRun> DescribeRuns(RetryReplay replay)

@@ -39,9 +39,34 @@ internal static class RetryMerge
         HashSet<(long, string, string)> pending = [.. present.Timers.Select(KeyOf)];
         foreach (ScheduledCall timer in state.Timers.Where(one => one.Due <= now && !pending.Contains(KeyOf(one))))
             timer.Due += delay;
+    }
 
-        // The timers that the copy has set have new numbers.
-        static (long, string, string) KeyOf(ScheduledCall timer) => (timer.Due, timer.Program, timer.Call.Function);
+    /// <summary>Gives each timer that the copy has set again the run that it has in the present.</summary>
+    /// <returns>The present's timers that the copy lacks, whether or not they have fired.</returns>
+    public static List<ScheduledCall> AdoptTimerRuns(ProgramSnapshot state, ProgramSnapshot present)
+    {
+        ScheduledCall[] before = [.. Listed(present)];
+        ScheduledCall[] after = [.. Listed(state)];
+        var gone = Except(before, after)
+            .GroupBy(KeyOf)
+            .ToDictionary(same => same.Key, same => new Queue<ScheduledCall>(same));
+        foreach (ScheduledCall timer in Except(after, before))
+        {
+            if (gone.TryGetValue(KeyOf(timer), out Queue<ScheduledCall>? same) && same.TryDequeue(out var former))
+                timer.Call.Run = former.Call.Run;
+        }
+        return [.. gone.Values.SelectMany(same => same)];
+
+        static IEnumerable<ScheduledCall> Except(ScheduledCall[] timers, ScheduledCall[] others) =>
+            timers.ExceptBy(others.Select(one => one.Call.Run), one => one.Call.Run);
+
+        static IEnumerable<ScheduledCall> Listed(ProgramSnapshot of) =>
+            of
+                .Queue.Concat(of.Parked)
+                .Concat(of.Loop?.Tasks.Values ?? [])
+                .Select(ProgramTimers.OfFired)
+                .Concat(of.Timers)
+                .Where(timer => timer.Call.Run != 0);
     }
 
     /// <param name="state">The copy's state where it continues live. It is changed into the result.</param>
@@ -127,6 +152,9 @@ internal static class RetryMerge
         sender.At = now.ToUnixTimeMilliseconds();
         RestoreMerge.Replace(sender.Results, sender.Results.Where(result => result.Number != call.Number));
     }
+
+    /// <summary>Identifies a timer in both states. Those that the copy has set have new numbers.</summary>
+    private static (long, string, string) KeyOf(ScheduledCall timer) => (timer.Due, timer.Program, timer.Call.Function);
 
     /// <summary>
     /// Adds the keys of the requests that the latest attempt has not got to, because it failed early or was withdrawn.

@@ -10,6 +10,9 @@ namespace Iridium.Runtime.Runs;
 /// <param name="OutputStart">The offset of the program's output at its start.</param>
 internal sealed record ProgramRun(long Key, RunCause Cause, DateTimeOffset StartedAt, long OutputStart)
 {
+    /// <summary>Why an occurrence of a schedule was skipped.</summary>
+    public const string Overlapped = "An earlier occurrence of its schedule had not ended.";
+
     public RunStatus Status { get; init; } = RunStatus.Waiting;
 
     public DateTimeOffset? EndedAt { get; init; }
@@ -21,15 +24,42 @@ internal sealed record ProgramRun(long Key, RunCause Cause, DateTimeOffset Start
 
     public string Traceback { get; init; } = "";
 
+    /// <summary>The time of a timer that has not started; otherwise null.</summary>
+    public DateTimeOffset? DueAt { get; init; }
+
+    /// <summary>The program to which it sends its call; null if its own program runs the function.</summary>
+    public string? Target { get; init; }
+
+    /// <summary>
+    /// A serialized <see cref="Execution.Call"/> with what a redelivery needs to start a timer or a send anew. A task
+    /// no longer has its arguments, so the store keeps this from an earlier report.
+    /// </summary>
+    public byte[]? Call { get; init; }
+
+    /// <summary>The key of the program's run whose event it shares; 0 if there is none.</summary>
+    public long HandlerRun { get; init; }
+
+    /// <summary>Whether it only ends a run that may be listed, and adds none.</summary>
+    public bool IsUpdate { get; init; }
+
+    /// <summary>The subject of its instance; null if that has none, or if its event says the subject.</summary>
+    public string? Subject => Cause is { Trigger: not "Event", Subject: not "" } ? Cause.Subject : null;
+
+    /// <summary>Whether its program has begun to run its function, so that it has steps.</summary>
+    public bool HasStarted => DueAt is null && Target is null && Cause is not { Trigger: "Event", Call: "" };
+
     /// <summary>Returns the key of an event's run, which the store needs before the handler starts.</summary>
     public static long KeyOf(string idempotencyKey) =>
         (long)XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(idempotencyKey)) | long.MinValue;
 
     public static long KeyOf(Call call) =>
-        call.Event is not null
-            ? KeyOf(call.IdempotencyKey)
-            : (long)XxHash3.HashToUInt64(MemoryMarshal.AsBytes([call.Sender, call.Number, call.Timer, call.Due]))
-                | long.MinValue;
+        call.Event is not null ? KeyOf(call.IdempotencyKey)
+        : call.Run != 0 ? call.Run
+        : KeyOf(call.Sender, call.Number, call.Timer, call.Due);
+
+    /// <summary>Returns the key of a call from its sender and number, or of an occurrence of a timer.</summary>
+    public static long KeyOf(long sender = 0, long number = 0, long timer = 0, long due = 0) =>
+        (long)XxHash3.HashToUInt64(MemoryMarshal.AsBytes([sender, number, timer, due])) | long.MinValue;
 
     /// <summary>Returns the <see cref="TimelineEntry.Call"/> of a run and of its steps.</summary>
     public static string CallOf(long key) => $"{key:x}";

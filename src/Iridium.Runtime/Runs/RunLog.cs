@@ -1,7 +1,9 @@
+using Google.Protobuf;
 using Iridium.Palladium.Debugging;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Tracebacks;
 using Iridium.Runtime.Execution;
+using Iridium.Runtime.Protocol;
 using Iridium.Runtime.Workers;
 using Iridium.Vm.Values;
 
@@ -19,19 +21,36 @@ internal sealed class RunLog(ProgramRuntime runtime)
     /// <summary>Leaves room for several frames, but bounds what is stored for each failed run.</summary>
     private const int MaxTraceback = 2000;
 
+    /// <summary>A timer costs little fuel, and its row must not make a commit that other tenants wait for.</summary>
+    private const int MaxUntaken = 500;
+
     /// <summary>The calls in progress. One that is missing is older than the snapshot, and may be listed.</summary>
     private readonly Dictionary<long, (long OutputStart, bool IsListed)> _started = [];
 
     private readonly OrderedDictionary<long, ProgramRun> _changed = [];
+
+    /// <summary>The unlisted timers and sends that have started since the latest commit.</summary>
+    private readonly Dictionary<long, Call> _unlisted = [];
+
+    /// <summary>Why other programs do not take the sends of this one, by their names.</summary>
+    private readonly Dictionary<string, string> _obstacles = [];
+
     private readonly long _restoredOutputEnd = runtime.Output.End;
     private Call? _running;
+
+    /// <summary>No later send has been listed as waiting, by this activation or by an earlier one.</summary>
+    private long _latestListedSend = runtime.Host.Schedule.Messages;
 
     /// <inheritdoc cref="Step.ListsAllRuns"/>
     public bool ListsAll { get; set; }
 
+    /// <summary>Whether the program must pause until its next commit has been taken.</summary>
+    public bool IsFull => _changed.Count >= MaxUntaken && runtime.NeedsCommit;
+
     public static ProgramRun Describe(ProgramRuntime program, Call call, long outputStart)
     {
         var cause = new RunCause { Function = Excerpt.Of(call.Function), Trigger = "Timer" };
+        cause.Subject = program.Host.Events.Subject;
         if (call.Sender != 0)
             (cause.Trigger, cause.Call) = (call.Event is null ? "Call" : "Event", Excerpt.Of($"{call.Key}"));
         // A task has no arguments any more, but the store keeps the cause that it has got first.
@@ -45,8 +64,32 @@ internal sealed class RunLog(ProgramRuntime runtime)
             cause,
             program.Execution.Service.ArrivalOf(call) ?? program.Now,
             outputStart
-        );
+        )
+        {
+            Call = CanBeRedelivered(call)
+                ? new Call
+                {
+                    Function = call.Function,
+                    Arguments = call.Arguments,
+                    Depth = call.Depth,
+                }.ToByteArray()
+                : null,
+            HandlerRun = call.HandlerRun,
+        };
     }
+
+    /// <summary>Returns the run of a timer that has not started.</summary>
+    public static ProgramRun Describe(ProgramRuntime program, ScheduledCall timer) =>
+        Describe(program, timer.Call, outputStart: 0) with
+        {
+            DueAt = program.Journal.Clock.ToWall(timer.Due),
+            Target = timer.Program.Length > 0 ? timer.Program : null,
+            Call = null,
+        };
+
+    /// <summary>Returns the argument of a handler's call, which is unbound if the event cannot be read.</summary>
+    public static Value EventOf(Call call) =>
+        CallPreview.PositionalOf(CallPreview.Read(call.Arguments.Memory).Ref).FirstOrDefault();
 
     public static ProgramRun End(ProgramRuntime program, ProgramRun run, CallResult result) =>
         run with
@@ -62,30 +105,98 @@ internal sealed class RunLog(ProgramRuntime runtime)
                 : result.Value.Length > MaxPreviewedBytes ? "…"
                 : program.Current.Preview.Value(result.Value.Memory),
             Traceback = Excerpt.Of(result.Traceback, MaxTraceback),
+            Call = result.Failure == 0 ? null : run.Call,
         };
 
     public void Start(Call call)
     {
-        _started[ProgramRun.KeyOf(call)] = (
-            runtime.Output.PrintedEnd,
-            ListsAll || call.Event is not null || !runtime.IsLive
-        );
+        long key = ProgramRun.KeyOf(call);
+        bool isListed = ListsAll || call.Event is not null || call.Run != 0 || !runtime.IsLive;
+        _started[key] = (runtime.Output.PrintedEnd, isListed);
+        if (call.Run != 0)
+            _changed.Remove(key);
+        else if (!isListed && CanBeRedelivered(call))
+            _unlisted[key] = call;
         Report(call, hasFailed: false);
     }
 
     public void Finish(Call call, CallResult result)
     {
-        if (Report(call, hasFailed: result.Failure != 0) is { } run)
+        _unlisted.Remove(ProgramRun.KeyOf(call), out Call? whole);
+        if (Report(whole ?? call, hasFailed: result.Failure != 0) is { } run)
             _changed[run.Key] = End(runtime, run, result);
         _started.Remove(ProgramRun.KeyOf(call));
         if (_running is not null && ProgramRun.KeyOf(_running) == ProgramRun.KeyOf(call))
             _running = null;
     }
 
-    /// <summary>Forgets the calls of a program that has ended. The store cancels their runs.</summary>
+    /// <summary>Notes that a timer has been set, or has been removed before its start.</summary>
+    /// <remarks>
+    /// Each such change is a record, or follows a recorded reading of the clock. So a replay repeats only those that a
+    /// commit has written, and writing them again would bring back a run that has been pruned.
+    /// </remarks>
+    public void Note(ScheduledCall timer, RunStatus status, string reason)
+    {
+        if (timer.Call.Run == 0 || !runtime.IsLive)
+            return;
+        _changed[timer.Call.Run] = Describe(runtime, timer) with
+        {
+            Status = status,
+            EndedAt = status == RunStatus.Waiting ? null : runtime.Now,
+            Outcome = Excerpt.Of(reason, MaxMessage),
+        };
+    }
+
+    /// <summary>Notes a send that has not been delivered. It is listed if it was a timer, or has to wait.</summary>
+    public void Send(ScheduledCall message)
+    {
+        string? obstacle = _obstacles.GetValueOrDefault(message.Program);
+        if (!runtime.IsLive || obstacle is not null)
+            _latestListedSend = Math.Max(_latestListedSend, message.Number);
+        if (runtime.IsLive && message.Call.Cancels == 0 && (message.Call.Run != 0 || obstacle is not null))
+            Put(DescribeSend(message) with { Outcome = obstacle ?? "", Call = null });
+    }
+
+    /// <summary>Notes that another program takes no sends for now.</summary>
+    public void Hold(string target, string reason)
+    {
+        foreach (ScheduledCall message in runtime.Host.Schedule.Outgoing.Where(one => one.Program == target))
+        {
+            _obstacles[target] = Excerpt.Of(reason, MaxMessage);
+            Send(message);
+            runtime.Journal.RequireEntry();
+        }
+    }
+
+    /// <summary>Notes that a send has been accepted, or never will be.</summary>
+    public void Deliver(ScheduledCall message, IResponse response)
+    {
+        _obstacles.Remove(message.Program);
+        bool mayBeListed = message.Call.Run != 0 || message.Number <= _latestListedSend;
+        if (message.Call.Cancels != 0 || !(mayBeListed || response is Failed))
+            return;
+        ProgramRun run = DescribeSend(message) with { EndedAt = runtime.Now };
+        Put(
+            response is Failed failure
+                ? run with
+                {
+                    Status = RunStatus.Failed,
+                    Outcome = Excerpt.Of($"It was not delivered. {failure.Message}", MaxMessage),
+                }
+                : run with
+                {
+                    Status = RunStatus.Succeeded,
+                    Call = null,
+                    IsUpdate = message.Call.Run == 0,
+                }
+        );
+    }
+
+    /// <summary>Forgets the calls of a program that has ended. The store cancels their runs and its timers'.</summary>
     public void Clear()
     {
         _started.Clear();
+        _unlisted.Clear();
         _running = null;
     }
 
@@ -109,15 +220,36 @@ internal sealed class RunLog(ProgramRuntime runtime)
     /// <summary>Returns the runs for the next commit, in the order of their starts.</summary>
     public ProgramRun[] Take()
     {
+        // If one of these failed in a later activation, nothing but its row would have its arguments.
+        foreach ((long key, Call call) in _unlisted)
+        {
+            _started[key] = _started[key] with { IsListed = true };
+            Report(call, hasFailed: false);
+        }
+        _unlisted.Clear();
         NoteRunningCall();
         ProgramRun[] taken = _changed.Count == 0 ? [] : [.. _changed.Values];
         _changed.Clear();
         return taken;
     }
 
+    private static bool CanBeRedelivered(Call call) =>
+        call is { Event: null, CallMode: CallMode.OneWay, Arguments.IsEmpty: false };
+
+    private void Put(ProgramRun run) => _changed[run.Key] = run;
+
+    private ProgramRun DescribeSend(ScheduledCall message)
+    {
+        ProgramRun run = Describe(runtime, message.Call, outputStart: 0) with { Target = message.Program };
+        if (message.Call.Run != 0)
+            return run;
+        run.Cause.Trigger = "Send";
+        return run with { Key = ProgramRun.KeyOf(number: message.Number) };
+    }
+
     private static void ReadEvent(PythonMachine machine, Call call, RunCause cause)
     {
-        Value given = CallPreview.PositionalOf(CallPreview.Read(call.Arguments.Memory).Ref).FirstOrDefault();
+        Value given = EventOf(call);
         (cause.EventType, cause.Subject, cause.EventId) = (TextOf("type"), TextOf("subject"), TextOf("id"));
         cause.Input = given.IsBound ? ValuePreview.Of(machine.Values, CallPreview.FieldOf(given, "data")) : "";
 

@@ -161,7 +161,7 @@ internal sealed class TestEnvironment : VirtualEnvironment
             case HostCallRequest.Info:
                 return HostResults.OfInfo(Id.Tenant, Id.Name, key: "", version: 1);
             case HostCallRequest.CancelTimer cancel:
-                return _timers.Cancel(cancel, running: null);
+                return _timers.Cancel(cancel, "The test", running: null);
             case HostCallRequest.Send send when send.Program is null || send.ReturnsTimer:
                 var call = new Call { Function = send.Function, Arguments = send.Arguments.ToByteString() };
                 return _timers.Set(ProgramTimers.Create(++_numbers, send.Program ?? "", call, send), send);

@@ -383,6 +383,9 @@ internal class VirtualCluster(
         return (StateOf(name), body) switch
         {
             (VirtualState.Disabled, Invoke { Event: not null }) => new Done(),
+            (VirtualState.Disabled, Invoke { Mode: CallMode.OneWay, Cancels: 0 }) when sender != Test => new Busy(
+                "its deployment is disabled"
+            ),
             (VirtualState.Disabled, Protocol.Invoke) => Refuse("disabled"),
             (VirtualState.Paused, Invoke { Event: null }) when sender == Test => Refuse("paused"),
             (VirtualState.Paused, _) => new Busy("its deployment is paused"),

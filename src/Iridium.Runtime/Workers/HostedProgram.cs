@@ -78,7 +78,11 @@ internal sealed class HostedProgram
 
     private ProgramContext Context => _runtime.Context;
 
-    private bool CanRun => (_runtime.CanRun || _queries is { CanRun: true }) && !_runtime.IsFull && !_results.IsFull;
+    private bool CanRun =>
+        (_runtime.CanRun || _queries is { CanRun: true })
+        && !_runtime.IsFull
+        && !_results.IsFull
+        && !_observer.Runs.IsFull;
 
     /// <param name="first">The arguments of the step's first request, if they have been bound already.</param>
     /// <exception cref="ReplayDivergenceException">The replay differs from the journal.</exception>
@@ -193,6 +197,9 @@ internal sealed class HostedProgram
                         WakesCaller = accepted.WakesCaller,
                     }
                 );
+                break;
+            case StepInput.MessagesHeld held:
+                _observer.Runs.Hold(held.Program, held.Reason);
                 break;
             case StepInput.FindSilentCallers find:
                 _observer.Note(new StepNotice.CallersFound(_runtime.Inbox.Deduplication.FindSilent(find.Since)));

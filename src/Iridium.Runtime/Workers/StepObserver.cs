@@ -36,6 +36,12 @@ internal sealed class StepObserver(ProgramRuntime runtime) : IRuntimeObserver
 
     public void TimerFired(TimeSpan lateness) => Note(new StepNotice.TimerFired(lateness));
 
+    public void TimerChanged(ScheduledCall timer, RunStatus status, string reason) => Runs.Note(timer, status, reason);
+
+    public void MessagePosted(ScheduledCall message) => Runs.Send(message);
+
+    public void MessageEnded(ScheduledCall message, IResponse response) => Runs.Deliver(message, response);
+
     public void CallStarted(Call call)
     {
         SpanOf(call);

@@ -141,6 +141,9 @@ internal abstract record StepInput
     /// <summary>A call to another program has been accepted by this instance, and has no result yet.</summary>
     public sealed record MessageAccepted(long Number, long Instance, bool WakesCaller) : StepInput;
 
+    /// <summary>The sends to another program wait until something changes, such as its deployment's state.</summary>
+    public sealed record MessagesHeld(string Program, string Reason) : StepInput;
+
     /// <summary>Asks for a <see cref="StepNotice.CallersFound"/>.</summary>
     /// <param name="Since">Unix milliseconds.</param>
     public sealed record FindSilentCallers(long Since) : StepInput;

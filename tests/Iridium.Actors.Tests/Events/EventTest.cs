@@ -115,7 +115,7 @@ public abstract class EventTest : IAsyncLifetime
     private protected long Alive() => Database.Scalar("SELECT COUNT(*) FROM iridium_program WHERE ended_at IS NULL");
 
     private protected long Runs(string status) =>
-        Database.Count($"iridium_run WHERE status = '{status}' AND event IS NOT NULL");
+        Database.Count($"iridium_run WHERE status = '{status}' AND handler IS NOT NULL");
 
     private protected Task<ProgramHandle> DeployAsync(string name, string source) =>
         _node?.DeployAsync(name, Prelude + source) ?? Tenant.DeployAsync(name, Prelude + source);

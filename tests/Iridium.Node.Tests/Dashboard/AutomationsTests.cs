@@ -159,6 +159,38 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
     }
 
     [Fact]
+    public async Task A_reminder_is_in_the_timeline_and_in_the_dialog_of_the_switch_before_it_is_due()
+    {
+        IridiumClient client = await host.PrepareAsync("timer");
+        using HttpClient http = await host.LogInAsync("timer");
+        const string Source = """
+            from datetime import datetime
+            from iridium import on, send
+
+            @on("invoice.created")
+            def plan(event): send(remind, at=datetime(2141, 6, 15, 12))
+
+            def remind(): pass
+            """;
+        await client.DeployAsync("later", new ProgramSource(Source, "later.py"));
+        await PublishAsync(client, "invoice.created", 20);
+        await Poll.UntilAsync(async () =>
+            await client.ListRunsAsync(new() { Deployment = "later", Status = RunStatus.Succeeded }).AnyAsync()
+        );
+
+        string html = await http.GetStringAsync("activity?subject=invoice-20");
+        foreach (string part in AddressesIn(html, "data-part"))
+            html += await http.GetStringAsync(part);
+        HttpResponseMessage dialog = await http.PostAsync("try-switch?name=later", Form());
+        string unknown = TextOf(await http.GetStringAsync("activity?subject=invoice-99"));
+
+        Assert.Matches(@"Timer remind\(\) .* Waits until Jun 15, 12:00.* Set a timer for Jun 15, 12:00", TextOf(html));
+        Assert.Contains("1 run is waiting", TextOf(await dialog.Content.ReadAsStringAsync()));
+        Assert.Contains("The log reaches back to", unknown);
+        Assert.DoesNotContain("no automation has run", unknown);
+    }
+
+    [Fact]
     public async Task The_http_api_has_what_the_pages_show()
     {
         await host.PrepareAsync("api");

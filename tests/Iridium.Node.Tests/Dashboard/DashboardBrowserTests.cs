@@ -152,7 +152,7 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
         await tab.ShowsAsync(".lead", "You have no automations yet");
         await tab.ReviewAsync("empty-automations");
         await tab.FollowAsync("nav a", "Activity");
-        await tab.ShowsAsync(".empty", "Nothing has happened yet");
+        await tab.ShowsAsync(".empty", "There are no events");
         tab.AssertNoProblems();
     }
 }

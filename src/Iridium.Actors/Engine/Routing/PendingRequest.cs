@@ -82,6 +82,12 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
     /// </summary>
     public Action<PendingRequest>? WhenAccepted { get; init; }
 
+    /// <summary>
+    /// Called on the transmitter's thread when a send has a new reason to wait for an operator. Null for a request
+    /// that has no run to list the reason in.
+    /// </summary>
+    public Action<string>? WhenHeld { get; init; }
+
     /// <summary>The meter of the client's request that has made this one; null if there is none.</summary>
     public RequestMeter? Meter { get; } = RequestMeter.Current;
 

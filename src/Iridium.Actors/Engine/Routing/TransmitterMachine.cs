@@ -142,7 +142,11 @@ internal sealed class TransmitterMachine(ITransmitterHost host, long firstCorrel
             host.NoteDeletion(deletion);
         if (!_pending.TryGetValue(reply.Correlation, out PendingRequest? request))
             return;
-        if (IsRefusal(reply) && reply.Attempt == request.RefusedAttempts + 1)
+        // A caller gets the error of a disabled deployment. Nobody would get that of a send, so it waits.
+        bool awaitsSuccessor = reply.Body is Failed { Kind: FailureKind.Suspended } && request.WhenHeld is not null;
+        if (awaitsSuccessor)
+            reply = reply with { Body = new Busy(((Failed)reply.Body).Message) { IsSuspended = true } };
+        if ((awaitsSuccessor || IsRefusal(reply)) && reply.Attempt == request.RefusedAttempts + 1)
             request.RefusedAttempts++;
         if (reply.Instance != 0)
             request.Recipient!.Activation = sender;
@@ -165,7 +169,7 @@ internal sealed class TransmitterMachine(ITransmitterHost host, long firstCorrel
                 break;
             case Busy busy when !request.FailsWhenBusy:
                 if (request.IsInFlight && reply.Attempt == request.Attempt)
-                    OnBusy(request, busy.Reason);
+                    OnBusy(request, busy.Reason, isHeld: busy.IsSuspended);
                 break;
             case Resend:
                 if (reply.Instance == 0)
@@ -204,7 +208,7 @@ internal sealed class TransmitterMachine(ITransmitterHost host, long firstCorrel
             case Failed { Kind: FailureKind.Faulted or FailureKind.StoreUnavailable } failure
                 when request is { Body: Invoke { Mode: CallMode.OneWay }, FailsWhenBusy: false }:
                 Coverage.Reach(RareBranch.OneWayCallHeldBack);
-                OnBusy(request, failure.Message);
+                OnBusy(request, failure.Message, isHeld: true);
                 break;
             case Failed { Kind: FailureKind.Faulted or FailureKind.StoreUnavailable } failure
                 when request is { Body: Invoke, Attempt: > 1 }:
@@ -342,8 +346,10 @@ internal sealed class TransmitterMachine(ITransmitterHost host, long firstCorrel
         BackOff(request, request.Resends - ImmediateResends);
     }
 
-    private void OnBusy(PendingRequest request, string reason)
+    private void OnBusy(PendingRequest request, string reason, bool isHeld = false)
     {
+        if (isHeld && reason.Length > 0 && reason != request.BusyReason)
+            request.WhenHeld?.Invoke($"{char.ToUpperInvariant(reason[0])}{reason[1..].TrimEnd('.')}.");
         request.BusyReason = reason;
         BackOff(request, request.Attempt);
     }

@@ -21,6 +21,8 @@ internal sealed partial class ArchivedRun
             ContentHash = portable.Event.ContentHash,
             Program = portable.Program.Name,
             Handler = portable.Handler ?? "",
+            Target = run.Target ?? "",
+            Call = run.Call?.ToByteString() ?? ByteString.Empty,
             Retry = portable.Retry,
             HasInstance = portable.HasInstance,
             Key = run.Key,
@@ -37,6 +39,8 @@ internal sealed partial class ArchivedRun
             record.EndedAt = ArchiveFormat.TimeOf(endedAt);
         if (portable.ExpiresAt is { } expiresAt)
             record.ExpiresAt = ArchiveFormat.TimeOf(expiresAt);
+        if (run.DueAt is { } dueAt)
+            record.DueAt = ArchiveFormat.TimeOf(dueAt);
         if (run.OutputEnd is { } outputEnd)
             record.OutputEnd = outputEnd;
         return record;
@@ -47,7 +51,7 @@ internal sealed partial class ArchivedRun
     {
         bool hasStatus = Enum.GetNames<RunStatus>().Contains(Status) && Status != nameof(RunStatus.Queued);
         ArchiveRules.Require(hasStatus, "a run has an invalid status");
-        ArchiveRules.Require(CalculateSize() <= MaxBytes, "a run is too large");
+        ArchiveRules.Require(CalculateSize() - Call.Length <= MaxBytes, "a run is too large");
         ArchiveRules.Require(
             Retry is >= 0 and < int.MaxValue && OutputStart >= 0 && OutputEnd >= 0,
             "a run has a count out of range"
@@ -65,11 +69,13 @@ internal sealed partial class ArchivedRun
         ArchiveRules.RequireTime(ExpiresAt);
         ArchiveRules.RequireTime(StartedAt);
         ArchiveRules.RequireTime(EndedAt);
+        ArchiveRules.RequireTime(DueAt);
         ArchiveRules.RequireName("a run", () =>
         {
-            if (Handler is not "")
-                Names.ValidateNonEmpty(Handler, "", "function's name");
-            ToRun(ProgramId.DefaultTenant);
+            PortableRun portable = ToRun(ProgramId.DefaultTenant);
+            foreach (string name in new[] { Handler, portable.Run.Subject }.OfType<string>().Where(name => name != ""))
+                Names.ValidateNonEmpty(name, "", "function's or subject's name");
+            Runtime.Execution.Call.Parser.ParseFrom(Call);
         });
     }
 
@@ -84,6 +90,9 @@ internal sealed partial class ArchivedRun
             {
                 Status = Enum.Parse<RunStatus>(Status),
                 EndedAt = HasEndedAt ? ArchiveFormat.ToTime(EndedAt) : null,
+                DueAt = HasDueAt ? ArchiveFormat.ToTime(DueAt) : null,
+                Target = Target is "" ? null : ProgramId.Parse(tenant, Target).Name,
+                Call = Call.IsEmpty ? null : Call.ToByteArray(),
                 OutputEnd = HasOutputEnd ? OutputEnd : null,
                 Outcome = ColumnCodec.DecodeText(Outcome.ToByteArray()),
                 Traceback = ColumnCodec.DecodeText(Traceback.ToByteArray()),

@@ -97,7 +97,10 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? p
                     row.TextOrNull("handler"),
                     row.Long("retry"),
                     row.LongOrNull("instance") is not null,
-                    RunTable.Read(row)
+                    RunTable.Read(row) with
+                    {
+                        Call = row.BytesOrNull("call"),
+                    }
                 )
                 {
                     Packed = PackedInstance.FromStored(row.BytesOrNull("packed_instance")),

@@ -82,7 +82,7 @@ internal sealed class BacktestQueries(SqlDatabase database, string tenant)
             FROM iridium_run u {Db.Index("iridium_run_event")}
             CROSS JOIN iridium_program p {Db.ByName} CROSS JOIN iridium_origin o
             WHERE u.tenant = {TenantTable.IdOf(tenant)} AND u.event IN {events} AND p.tenant = u.tenant
-                AND p.name = u.program AND o.id = p.origin AND o.deployment = {deployment}
+                AND p.name = u.program AND o.id = p.origin AND o.deployment = {deployment} AND u.handler IS NOT NULL
             ORDER BY u.event, u.number
             """,
             row => RunOf(row, CatalogTable.Read(row, tenant))

@@ -85,11 +85,12 @@ internal sealed class EventLog(SqlDatabase database)
 
     private sealed record Logged(DateTimeOffset PublishedAt, long Number);
 
-    private sealed record Aged(long Tenant, long Number);
+    /// <param name="EndedAt">When the last of its runs has ended; null if none has.</param>
+    private sealed record Aged(long Tenant, long Number, DateTimeOffset? EndedAt);
 
     private sealed record Surplus(string Webhook, long Ids);
 
-    /// <summary>For how long a handled event is kept, if its tenant's budget for history allows.</summary>
+    /// <summary>For how long an event is kept after its last run, if its tenant's budget for history allows.</summary>
     public TimeSpan Retention { get; init; } = IdRetention;
 
     /// <summary>The subscribers of each tenant, as its latest publication has read them.</summary>
@@ -232,13 +233,23 @@ internal sealed class EventLog(SqlDatabase database)
     /// <summary>Removes a tenant's handled events and finished runs from before a time, in pages.</summary>
     public async Task PruneAsync(long tenant, DateTimeOffset before)
     {
+        await database
+            .DeleteAsync(
+                $"""
+                UPDATE iridium_tenant SET pruned_before = {before}
+                WHERE id = {tenant} AND (pruned_before IS NULL OR pruned_before < {before})
+                """
+            )
+            .ConfigureAwait(false);
         SqlText calls = $"{RunTable.OldestOfCalls(tenant)} LIMIT {RemovalPage}";
         SqlText deletion = $"DELETE FROM iridium_run WHERE {Db.Rows(calls)} AND started_at < {before}";
         while (await database.DeleteAsync(deletion).ConfigureAwait(false) > 0)
             continue;
         IAsyncEnumerable<Logged> oldest = Paging.ReadAllAsync<Logged>(RemovalPage, ReadAfter, CancellationToken.None);
         await foreach (long[] page in oldest.Select(one => one.Number).Chunk(RemovalPage).ConfigureAwait(false))
-            await database.DeleteAsync(transaction => RemoveAsync(transaction, tenant, page)).ConfigureAwait(false);
+            await database
+                .DeleteAsync(transaction => RemoveAsync(transaction, tenant, page, endedBy: null))
+                .ConfigureAwait(false);
 
         Task<IReadOnlyList<Logged>> ReadAfter(Logged? last) =>
             database.QueryAsync<Logged>(
@@ -254,29 +265,58 @@ internal sealed class EventLog(SqlDatabase database)
             );
     }
 
+    /// <summary>Returns the time before which a tenant's events may have been removed.</summary>
+    /// <remarks>The oldest event does not show that, because a timer can keep one for years.</remarks>
+    public async Task<DateTimeOffset> FindReachAsync(string tenant, DateTimeOffset now)
+    {
+        DateTimeOffset aged = HistoryRetention.Cutoff(now, Retention);
+        SqlText pruned = $"SELECT pruned_before FROM iridium_tenant WHERE name = {tenant} AND pruned_before > {aged}";
+        return await database.FindAsync<DateTimeOffset?>(pruned).ConfigureAwait(false) ?? aged;
+    }
+
     /// <summary>Removes a page of the events and the ids that have passed their age limits.</summary>
     /// <returns>Whether there may be more.</returns>
     public async Task<bool> SweepAsync(DateTimeOffset now)
     {
-        SqlText aged = $"FROM iridium_event WHERE expires_at <= {now} ORDER BY expires_at LIMIT {RemovalPage}";
-        IReadOnlyList<Aged> page = await database
-            .QueryAsync<Aged>($"SELECT tenant, number {aged}")
-            .ConfigureAwait(false);
-        foreach (IGrouping<long, long> ofTenant in page.GroupBy(one => one.Tenant, one => one.Number))
+        SqlText aged = $"""
+            SELECT tenant, number, (SELECT MAX(u.ended_at) FROM iridium_run u {Db.Index("iridium_run_event")}
+                WHERE u.tenant = e.tenant AND u.event = e.number) AS ended_at
+            FROM iridium_event e WHERE expires_at <= {now} ORDER BY expires_at LIMIT {RemovalPage}
+            """;
+        IReadOnlyList<Aged> page = await database.QueryAsync<Aged>(aged).ConfigureAwait(false);
+        foreach (IGrouping<long, Aged> ofTenant in page.GroupBy(one => one.Tenant))
             await database
                 .DeleteAsync(transaction => ExpireAsync(transaction, ofTenant.Key, [.. ofTenant]))
                 .ConfigureAwait(false);
         return page.Count == RemovalPage;
 
-        async ValueTask<bool> ExpireAsync(SqlTransaction transaction, long tenant, long[] numbers)
+        async ValueTask<bool> ExpireAsync(SqlTransaction transaction, long tenant, Aged[] events)
         {
-            await RemoveAsync(transaction, tenant, numbers);
+            DateTimeOffset cutoff = HistoryRetention.Cutoff(now, Retention);
+            long[] numbers = [.. events.Where(one => !(one.EndedAt > cutoff)).Select(one => one.Number)];
+            await RemoveAsync(transaction, tenant, numbers, endedBy: cutoff);
+            // A clock that was ahead must not keep the sweep from an event for good, so it waits a day at most.
+            DateTimeOffset tomorrow = now.AddDays(1);
+            foreach (Aged recent in events.Where(one => one.EndedAt > cutoff))
+            {
+                DateTimeOffset next =
+                    RunTable.After(recent.EndedAt, Retention) is { } end && end < tomorrow ? end : tomorrow;
+                transaction.Add(
+                    $"UPDATE iridium_event SET expires_at = {next} WHERE tenant = {tenant} AND number = {recent.Number}"
+                );
+            }
             SqlText isInPage = $"tenant = {Db.Hidden(tenant)} AND number IN {numbers}";
             transaction.Add(
                 $"DELETE FROM iridium_event WHERE {isInPage} AND data IS NULL AND published_at <= {now - IdRetention}"
             );
             // What remains is a recent id, or an event that a run still needs.
-            transaction.Add($"UPDATE iridium_event SET expires_at = {now.AddDays(1)} WHERE {isInPage}");
+            DateTimeOffset soonest = now.AddMinutes(Math.Clamp(Retention.TotalMinutes, 1, TimeSpan.MinutesPerDay));
+            transaction.Add(
+                $"""
+                UPDATE iridium_event SET expires_at = CASE WHEN data IS NULL THEN {tomorrow} ELSE {soonest} END
+                WHERE {isInPage}
+                """
+            );
             return true;
         }
     }
@@ -295,13 +335,23 @@ internal sealed class EventLog(SqlDatabase database)
         $"e.tenant = {tenant} AND e.id_hash = {identity.IdHash} AND e.source_hash = {identity.SourceHash}";
 
     /// <summary>Leaves only the ids of those of some events that are finished.</summary>
-    private static async ValueTask<int> RemoveAsync(SqlTransaction transaction, long tenant, long[] numbers)
+    /// <param name="endedBy">An event stays if one of its runs has ended later; null if that does not matter.</param>
+    private static async ValueTask<int> RemoveAsync(
+        SqlTransaction transaction,
+        long tenant,
+        long[] numbers,
+        DateTimeOffset? endedBy
+    )
     {
+        SqlText isDone = $"""
+            {IsFinished} AND NOT EXISTS (SELECT 1 FROM iridium_run u {Db.Index("iridium_run_event")}
+                WHERE u.tenant = e.tenant AND u.event = e.number AND u.ended_at > {endedBy})
+            """;
         // An event's own instances have copies of it, and only its runs lead an erasure to them.
         List<long> own = await transaction.QueryAsync<long>(
             $"""
             SELECT p.instance FROM iridium_event e CROSS JOIN {RunsWithPrograms}
-            WHERE e.tenant = {Db.Hidden(tenant)} AND e.number IN {numbers} AND {IsFinished} AND {IsOwnInstance}
+            WHERE e.tenant = {Db.Hidden(tenant)} AND e.number IN {numbers} AND {isDone} AND {IsOwnInstance}
             """
         );
         List<LockedProgram> ended = await Deletions.LockAsync(transaction, own);
@@ -317,7 +367,7 @@ internal sealed class EventLog(SqlDatabase database)
             $"""
             UPDATE iridium_event AS e
             SET {KeepOnlyId}
-            WHERE tenant = {Db.Hidden(tenant)} AND number IN {numbers} AND {IsFinished}
+            WHERE tenant = {Db.Hidden(tenant)} AND number IN {numbers} AND {isDone}
                 AND NOT EXISTS (SELECT 1 FROM {RunsWithPrograms} WHERE {IsOwnInstance})
             RETURNING number
             """

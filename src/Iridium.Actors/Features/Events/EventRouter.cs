@@ -265,6 +265,7 @@ internal sealed class EventRouter(SqlDatabase database)
         SqlText runs = $"""
             FROM iridium_run {Db.Index("iridium_run_event")}
             WHERE tenant = {tenant} AND event = {number} AND {Db.Unindexed("deployment")} = {current.Deployment}
+                AND handler IS NOT NULL
             """;
         // This waits for a commit that accepts one of them, so the next statement sees that its handler has started.
         List<Waiting> waiting = await TakeAsync(transaction, tenant, runs);

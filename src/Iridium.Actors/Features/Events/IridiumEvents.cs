@@ -15,6 +15,16 @@ namespace Iridium.Actors.Features.Events;
 /// <summary>Publishes, lists, discards and erases the events of one tenant.</summary>
 internal sealed class IridiumEvents(string tenant, ClientContext context)
 {
+    /// <inheritdoc cref="EventLog.FindReachAsync"/>
+    public async Task<DateTimeOffset> FindReachAsync(CancellationToken cancellationToken)
+    {
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        return await store
+            .Events.FindReachAsync(tenant, node.Clock.Now)
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
+    }
+
     /// <inheritdoc cref="IEventBatchPublisher.PublishAllAsync"/>
     public async Task PublishAllAsync(
         IEnumerable<IridiumEvent> events,

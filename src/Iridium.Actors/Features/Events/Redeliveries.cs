@@ -268,7 +268,7 @@ internal sealed class Redeliveries(SqlDatabase database)
             WHERE tenant = {tenant} AND event IN {numbers} AND {Db.Unindexed(
                 "deployment"
             )} = {scope.Deployment}
-                AND status <> 'retried'
+                AND status <> 'retried' AND handler IS NOT NULL
             ORDER BY event, number
             """,
             row => (row.Long("event"), ReadRun(row))

@@ -169,11 +169,13 @@ internal sealed class DeploymentStates(SqlDatabase database)
         );
         if (page.Count == 0)
             return await DismissEndedAsync(transaction, pause);
-        List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, page);
+        List<LockedProgram> programs = await Deletions.LockAsync(transaction, page);
         if (!await ExistsAsync(transaction, pause))
             return false;
         programs.RemoveAll(program => program.Record.State.Status.IsFinal);
         long[] instances = [.. programs.Select(program => program.Instance)];
+        // No later request can have run in these programs, so a send that waits meanwhile is for their successors.
+        DeletionLog.Add(transaction, programs, isReplacement: true);
         // The new epoch fences an activation that has not left yet.
         transaction.Add(
             $"""

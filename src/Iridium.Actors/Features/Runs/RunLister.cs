@@ -58,6 +58,7 @@ internal sealed class RunLister(string tenant, ClientContext context)
             Events = query is { Subject: null, Event: null }
                 ? null
                 : new IridiumEvents(tenant, context).Validate(events),
+            Subject = query.Event is null ? query.Subject : null,
         };
         return Paging.ReadAllAsync<ListedRun>(selection.Limit, ReadAfterAsync, cancellationToken).Select(Describe);
 
@@ -83,6 +84,7 @@ internal sealed class RunLister(string tenant, ClientContext context)
             Deployment = listed.Deployment,
             Program = listed.Program,
             Function = run.Cause.Function,
+            Target = run.Target,
             Status = run.Status,
             Event = OrNull(run.Cause.EventId),
             EventType = OrNull(run.Cause.EventType),
@@ -99,7 +101,9 @@ internal sealed class RunLister(string tenant, ClientContext context)
         static string? OrNull(string text) => text.Length > 0 ? text : null;
     }
 
-    private static bool Waits(ListedRun listed) => listed.Run.Status == RunStatus.Waiting;
+    /// <summary>The row of a timer or a send says what it waits for, so its program is not asked.</summary>
+    private static bool Waits(ListedRun listed) =>
+        listed.Run is { Status: RunStatus.Waiting, DueAt: null, Target: null };
 
     private static ListedRun WithWait(ListedRun listed, ProgramDescription? program)
     {

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using Iridium.Actors.Client;
 using Iridium.Runtime.Runs;
@@ -21,7 +22,7 @@ internal sealed class RunStepReader(IridiumClient client)
     {
         ListedRun listed = await client.Runs.FindAsync(number, cancellationToken).ConfigureAwait(false)
             ?? throw new CallNotFoundException($"There is no run {number}. Old runs are removed with their events.");
-        if (listed.Run.Cause is { Trigger: "Event", Call: "" })
+        if (!listed.Run.HasStarted)
             return [];
         ProgramHandle program = client.GetProgram(new ProgramId(client.Tenant, listed.Program));
         try
@@ -89,6 +90,12 @@ internal sealed class RunStepReader(IridiumClient client)
             Location = new SourceLocation(line.File, line.Line),
         };
 
+    private static string Describe(DateTimeOffset due, DateTimeOffset now) =>
+        due.ToString(
+            due.Year == now.Year ? "d MMMM, HH:mm 'UTC'" : "d MMMM yyyy, HH:mm 'UTC'",
+            CultureInfo.InvariantCulture
+        );
+
     private RunStep Describe(TimelineEntry entry) =>
         new()
         {
@@ -96,8 +103,14 @@ internal sealed class RunStepReader(IridiumClient client)
                 entry.Kind == TimelineEntryKind.Wait ? RunStepKind.Wait
                 : client.HostFunctions.IsReadOnly(entry.Name) ? RunStepKind.Read
                 : RunStepKind.Effect,
-            Text = entry.HasArguments ? $"{entry.Name}({entry.Arguments})" : entry.Name,
+            Text = entry switch
+            {
+                { DueAt: { } due } => $"Set a timer for {Describe(due, entry.Time)}",
+                { HasArguments: true } => $"{entry.Name}({entry.Arguments})",
+                _ => entry.Name,
+            },
             Time = entry.Time,
+            DueAt = entry.DueAt,
             IsPending = entry.End is null,
             Result = entry.Result,
             Error = entry.Failure?.Message,

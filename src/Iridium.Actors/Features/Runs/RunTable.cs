@@ -21,7 +21,7 @@ internal sealed record ListedRun(long Number, string Program, ProgramRun Run)
     /// <inheritdoc cref="RunDescription.WaitsUntil"/>
     public DateTimeOffset? WaitsUntil { get; init; }
 
-    /// <summary>The number of its event in the log; null for a call or a timer.</summary>
+    /// <summary>The number of its event in the log; null if it has none.</summary>
     public long? Event { get; init; }
 
     public string Deployment => Program.Split('/')[0];
@@ -50,14 +50,14 @@ internal sealed record RunSelection(
     /// <summary>Only the runs of the events with these numbers.</summary>
     public long[]? EventNumbers { get; init; }
 
-    /// <summary>Only the calls and timers of <see cref="Program"/>, without reading the runs of its events.</summary>
-    public bool OmitsEvents { get; init; }
+    /// <summary>Only this subject's runs that have no event, and those of <see cref="Events"/>.</summary>
+    public string? Subject { get; init; }
 }
 
 /// <summary>The list of runs.</summary>
 /// <remarks>
-/// An event's run is queued with its row in the inbox. From its start on, only its program's commits write it, so it
-/// agrees with the journal.
+/// A handler's run is queued with its row in the inbox. From its start on, only its program's commits write it, so it
+/// agrees with the journal. They alone write the run of a timer or a send, which can have an event but no handler.
 /// </remarks>
 internal sealed class RunTable(SqlDatabase database)
 {
@@ -66,7 +66,7 @@ internal sealed class RunTable(SqlDatabase database)
 
     /// <summary>The only reasons for which a skipped run must not be delivered again.</summary>
     public const string HandledBefore = "Its instance has handled it before the export.",
-        Overlapped = "An earlier occurrence of its schedule had not ended.";
+        Overlapped = ProgramRun.Overlapped;
 
     public const string InstanceDeleted = "Its instance was deleted.";
 
@@ -79,7 +79,7 @@ internal sealed class RunTable(SqlDatabase database)
     /// <summary>What a list needs from a run <c>r</c>, which is not its packed instance.</summary>
     private static readonly SqlText Columns = $"""
         r.number, r.program, r.key, r.cause, r.status, r.started_at, r.ended_at, r.output_start, r.output_end,
-        r.outcome, r.traceback, r.event
+        r.outcome, r.traceback, r.event, r.due_at, r.target
         """;
 
     private static readonly SqlText ByInstance = $"iridium_run {Db.Index("iridium_run_instance")}";
@@ -146,6 +146,10 @@ internal sealed class RunTable(SqlDatabase database)
         {
             if (run.Status == RunStatus.Retried)
                 Retry(transaction, commit.Program, run.Key, run.Key);
+            else if (run.IsUpdate)
+                transaction.Add(EndSend(commit.Program, run, retention));
+            else if (run.DueAt is not null || run.HandlerRun != 0)
+                transaction.Add(Put(commit.Program, run, retention));
             else
                 transaction.AddIndependent(Put(commit.Program, run, retention));
             if (run.Key % PruneInterval == 0 && run.Cause.Trigger != "Event")
@@ -161,12 +165,15 @@ internal sealed class RunTable(SqlDatabase database)
             !pending.HasEnded ? $"Its instance was restored to an earlier point by {by}."
             : by is "" ? "Its instance has ended."
             : $"Its instance was ended by {by}.";
+        // Neither an end nor a restore takes back a send, so its run waits for as long as its program may deliver it.
+        bool mayDeliver = commit.State is not { Owner: null, WakeAt: null };
         transaction.Add(
             $"""
             UPDATE {ByInstance} SET status = 'cancelled', ended_at = {now}, outcome = {reason:encoded},
                 expires_at = CASE WHEN event IS NULL THEN {After(now, retention)} END
             WHERE {Owned.By(instance)} AND ended_at IS NULL
                 {SqlText.If(commit.KeptRuns.Length > 0, $"AND NOT (key IN {commit.KeptRuns})")}
+                {SqlText.If(mayDeliver, $"AND (target IS NULL OR due_at IS NOT NULL)")}
             """
         );
     }
@@ -232,7 +239,7 @@ internal sealed class RunTable(SqlDatabase database)
     public Task<long?> FindOldestFailedAsync(long instance) =>
         database.FindAsync<long?>(
             $"""
-            SELECT key FROM {ByInstance} WHERE {Owned.By(instance)} AND status = 'failed' AND +event IS NOT NULL
+            SELECT key FROM {ByInstance} WHERE {Owned.By(instance)} AND status = 'failed' AND handler IS NOT NULL
             ORDER BY +event, number LIMIT 1
             """
         );
@@ -254,6 +261,7 @@ internal sealed class RunTable(SqlDatabase database)
             SELECT cause FROM iridium_run {Db.Index("iridium_run_event")}
             WHERE tenant = {TenantTable.IdOf(program.Id.Tenant)}
                 AND event = (SELECT event FROM iridium_run WHERE {IsOfCall(program, key)} AND retry = 0)
+                AND handler IS NOT NULL
                 AND {Db.Unindexed("deployment")} = {program.Origin.Deployment} AND status NOT IN ('skipped', 'retried')
             """,
             row => RunCause.Parser.ParseFrom(row.Bytes("cause"))
@@ -277,43 +285,62 @@ internal sealed class RunTable(SqlDatabase database)
 
     public Task<IReadOnlyList<ListedRun>> ListAsync(string tenant, RunSelection query)
     {
-        bool isOfEvents = query.Events is not null || query.EventNumbers is not null;
-        bool isInOrder = query.Program is null && !isOfEvents;
+        bool isChosen = query is not { Events: null, Subject: null };
+        bool isInOrder = query is { Program: null, EventNumbers: null } && !isChosen;
         // Most runs succeed, so the indexes of statuses leave those out.
         bool isByStatus = isInOrder && query.Status is not (null or RunStatus.Succeeded);
         SqlText index =
-            isOfEvents ? Db.Index("iridium_run_event")
-            : isByStatus ? IndexOfStatuses(query.Deployment)
-            : SqlText.If(query.OmitsEvents, Db.Index("iridium_run_instance"));
+            isChosen ? Db.ByKey
+            : query.EventNumbers is not null ? Db.Index("iridium_run_event")
+            : SqlText.If(isByStatus, IndexOfStatuses(query.Deployment));
         SqlText number = SqlText.If(isInOrder, $"r.number", $"+r.number");
-        SqlText ofEvents = $"AND r.event IN (SELECT e.number {EventQueries.Logged(tenant, query.Events ?? new())})";
-        SqlText ofProgram = SqlText.If(query.Program is not null, $"AND r.program = {query.Program}");
-        SqlText ofInstance = $"""
-            AND +r.event IS NULL AND r.instance IS NOT NULL AND r.instance = (SELECT instance FROM iridium_program
-                WHERE tenant = {TenantTable.IdOf(tenant)} AND name = {query.Program})
+        SqlText ofEvents = $"""
+            SELECT number FROM iridium_run {Db.Index("iridium_run_event")} WHERE tenant = {TenantTable.IdOf(tenant)}
+                AND event IN (SELECT e.number {EventQueries.Logged(tenant, query.Events ?? new())})
             """;
+        SqlText ofSubject = $"""
+            SELECT number FROM iridium_run {Db.Index("iridium_run_subject")} WHERE tenant = {TenantTable.IdOf(tenant)}
+                AND subject = {query.Subject} AND +event IS NULL
+            """;
+        SqlText chosen =
+            query.Subject is null ? ofEvents
+            : query.Events is null ? ofSubject
+            : $"{ofEvents} UNION ALL {ofSubject}";
+        SqlText ofEvent =
+            $"FROM iridium_event e WHERE r.handler IS NULL AND e.tenant = r.tenant AND e.number = r.event";
         // The runs of a deleted program's calls are hidden until they are purged.
         return database.QueryAsync(
             $"""
-            SELECT {Columns}, {QueuedReason.OfRun} FROM iridium_run r {index}
+            SELECT {Columns}, (SELECT e.id {ofEvent}) AS event_id, (SELECT e.type {ofEvent}) AS event_type,
+                {QueuedReason.OfRun}
+            FROM iridium_run r {index}
             WHERE r.tenant = {TenantTable.IdOf(tenant)} AND {number} <= {query.From ?? long.MaxValue}
                 AND (r.event IS NOT NULL
                     OR (SELECT {CatalogTable.IsVisible} FROM iridium_program p WHERE p.instance = r.instance))
-                {SqlText.If(query.OmitsEvents, ofInstance, ofProgram)}
+                {SqlText.If(query.Program is not null, $"AND r.program = {query.Program}")}
                 {SqlText.If(query.Deployment is not null, $"AND r.deployment = {query.Deployment}")}
                 {SqlText.If(query.Status is not null, $"AND r.status = {query.Status}")}
-                {SqlText.If(query.Events is not null, ofEvents)}
+                {SqlText.If(isChosen, $"AND r.number IN ({chosen})")}
                 {SqlText.If(query.EventNumbers is not null, $"AND r.event IN {query.EventNumbers ?? []}")}
                 {SqlText.If(isByStatus, $"AND r.status <> 'succeeded'")}
                 {SqlText.If(query.HasFailed, $"AND r.status IN ('failed', 'retried', 'dismissed')")}
             ORDER BY {number} DESC LIMIT {query.Limit}
             """,
-            row => new ListedRun(row.Long("number"), row.Text("program"), Read(row))
+            ToListed
+        );
+
+        static ListedRun ToListed(SqlRow row)
+        {
+            ProgramRun run = Read(row);
+            if (row.TextOrNull("event_id") is { } id)
+                (run.Cause.EventId, run.Cause.EventType) = (id, row.Text("event_type"));
+            return new ListedRun(row.Long("number"), row.Text("program"), run)
             {
                 Event = row.LongOrNull("event"),
                 WaitsFor = QueuedReason.Read(row),
-            }
-        );
+                WaitsUntil = run.EndedAt is null ? run.DueAt : null,
+            };
+        }
     }
 
     /// <summary>Counts each deployment's queued, waiting and failed runs, among the latest of each status.</summary>
@@ -397,9 +424,10 @@ internal sealed class RunTable(SqlDatabase database)
         return transaction.Add(
             $"""
             INSERT INTO iridium_run
-                (tenant, deployment, program, key, status, instance, event, handler, started_at, output_start, cause)
+                (tenant, deployment, program, key, status, instance, event, handler, subject, started_at, output_start,
+                cause)
             SELECT tenant, deployment, program, {successor}, 'waiting', {program.Instance}, event,
-                COALESCE({handler}, handler), ended_at, COALESCE(output_end, 0), cause
+                COALESCE({handler}, handler), subject, ended_at, COALESCE(output_end, 0), cause
             FROM iridium_run WHERE {isOfCall} AND retry > 0 AND event IS NOT NULL ORDER BY retry DESC LIMIT 1
             ON CONFLICT (tenant, program, key, retry)
             DO UPDATE SET event = excluded.event, handler = excluded.handler, expires_at = NULL
@@ -418,20 +446,35 @@ internal sealed class RunTable(SqlDatabase database)
         );
     }
 
+    private static SqlText EndSend(ProgramRecord program, ProgramRun run, TimeSpan retention) =>
+        $"""
+            UPDATE iridium_run SET status = {run.Status}, ended_at = {run.EndedAt}, outcome = NULL,
+                expires_at = CASE WHEN event IS NULL THEN {After(run.EndedAt, retention)} END
+            WHERE {IsOfCall(program, run.Key)} AND retry = 0
+            """;
+
     /// <remarks>A task no longer has its arguments, so only the report of a run's start sets its cause.</remarks>
     private static SqlText Put(ProgramRecord program, ProgramRun run, TimeSpan retention)
     {
-        SqlText isStart = $"(r.status = 'queued' OR {run.Cause.EventType.Length > 0} AND r.outcome IS NULL)";
+        SqlText isStart = $"""
+            (r.status = 'queued' OR {run.Cause.EventType.Length > 0} AND r.outcome IS NULL
+                OR {run is { DueAt: null } or { EndedAt: null }} AND r.due_at IS NOT NULL)
+            """;
+        SqlText ofHandler = $"(SELECT event FROM iridium_run WHERE {IsOfCall(program, run.HandlerRun)} AND retry = 0)";
+        SqlText shared = SqlText.If(run.HandlerRun != 0, ofHandler, $"CAST(NULL AS BIGINT)");
         return $"""
             INSERT INTO iridium_run AS r (tenant, deployment, program, key, instance, started_at, output_start, cause,
-                status, ended_at, expires_at, output_end, outcome, traceback)
+                status, ended_at, expires_at, output_end, outcome, traceback, event, subject, due_at, target, call)
             VALUES ({TenantTable.IdOf(program.Id.Tenant)}, {program.Origin.Deployment}, {program.Id.Name}, {run.Key},
                 {program.Instance}, {run.StartedAt}, {run.OutputStart}, {run.Cause.ToByteArray()}, {run.Status},
-                {run.EndedAt}, {After(run.EndedAt, retention)}, {run.OutputEnd}, {run.Outcome:encoded},
-                {run.Traceback:encoded})
+                {run.EndedAt}, CASE WHEN {shared} IS NULL THEN {After(run.EndedAt, retention)} END, {run.OutputEnd},
+                {run.Outcome:encoded}, {run.Traceback:encoded}, {shared}, {run.Subject}, {run.DueAt}, {run.Target},
+                {run.Call})
             ON CONFLICT (tenant, program, key, retry) DO UPDATE SET status = excluded.status,
                 ended_at = excluded.ended_at, output_end = excluded.output_end, outcome = excluded.outcome,
-                traceback = excluded.traceback, expires_at = CASE WHEN r.event IS NULL THEN excluded.expires_at END,
+                traceback = excluded.traceback, due_at = excluded.due_at, target = excluded.target,
+                expires_at = CASE WHEN r.event IS NULL THEN {After(run.EndedAt, retention)} END,
+                call = CASE WHEN excluded.status <> 'succeeded' THEN COALESCE(excluded.call, r.call) END,
                 instance = CASE WHEN r.event IS NULL OR excluded.status <> 'succeeded' THEN excluded.instance END,
                 started_at = CASE WHEN {isStart} THEN excluded.started_at ELSE r.started_at END,
                 output_start = CASE WHEN {isStart} THEN excluded.output_start ELSE r.output_start END,
@@ -452,5 +495,7 @@ internal sealed class RunTable(SqlDatabase database)
             OutputEnd = row.LongOrNull("output_end"),
             Outcome = row.DecodedOrNull("outcome") ?? "",
             Traceback = row.DecodedOrNull("traceback") ?? "",
+            DueAt = row.TimeOrNull("due_at"),
+            Target = row.TextOrNull("target"),
         };
 }

@@ -24,7 +24,7 @@ internal static class RunRoutes
 
     private static readonly ApiParameter Program = new("program", "string", "Only runs of this instance.");
 
-    private static readonly ApiParameter Subject = new("subject", "string", "Only runs of events with this subject.");
+    private static readonly ApiParameter Subject = new("subject", "string", "Only runs of this subject.");
 
     private static readonly ApiParameter Event = new("event", "string", "Only runs of the event with this id.");
 

@@ -99,7 +99,9 @@ internal static class AutomationsPage
                 """);
         return Card(
             "Recent runs",
-            rows.IsEmpty ? Empty($"It has not run yet.") : $"""<ul class="list">{rows}</ul>""",
+            rows.IsEmpty
+                ? Empty($"It has no runs in the log. {await ActivityPage.ReachAsync(visit)}")
+                : $"""<ul class="list">{rows}</ul>""",
             LinkButton(visit.Link("activity", ("automation", current.Name)), "Show all", "small")
         );
     }

@@ -34,7 +34,7 @@ internal static class SwitchActions
         (string name, DeploymentState state) = (automation.Name, automation.State);
         string title = await AutomationView.ReadTitleAsync(visit, name);
         long waiting = await visit.Client.GetDeploymentHandle(name).CountUnfinishedRunsAsync(visit.Cancellation);
-        bool hasWork = waiting > 0 || await MayHaveTimersAsync(visit, name);
+        bool hasWork = waiting > 0;
         string runs = Count(waiting, "run");
         string subject = waiting == 0 ? "No run is" : Count(waiting, "run is", "runs are");
         Html count = $"<p><strong>{subject} waiting.</strong></p>";
@@ -97,17 +97,6 @@ internal static class SwitchActions
             IridiumRoles role = IridiumAuthorization.RoleFor(current, next);
             visit.Require(role, $"This needs the role {role.ToString().ToLowerInvariant()}.");
         }
-    }
-
-    /// <summary>A timer has no run until it fires, so the count of waiting runs misses it.</summary>
-    private static async Task<bool> MayHaveTimersAsync(Visit visit, string name)
-    {
-        const int MaxExamined = 100;
-        List<ProgramDescription> instances = await visit
-            .Client.ListProgramsAsync(new ProgramQuery { Deployment = name, IsAlive = true }, visit.Cancellation)
-            .Take(MaxExamined)
-            .ToListAsync(visit.Cancellation);
-        return instances.Count == MaxExamined || instances.Any(instance => instance.NextWakeUp is not null);
     }
 
     private static string LinkTo(Visit visit, string name, DeploymentState state) =>

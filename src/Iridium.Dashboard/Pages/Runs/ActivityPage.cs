@@ -56,6 +56,13 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
         return $"""<li><pre tabindex="0">{text}</pre></li>""";
     }
 
+    /// <summary>Says how far back the log reaches, so that an empty list does not claim that nothing has run.</summary>
+    public static async Task<Html> ReachAsync(Visit visit) =>
+        $"""
+            The log reaches back to {Period.Clock(await visit.Client.Events.FindReachAsync(visit.Cancellation))}.
+            What had ended by then may have been removed.
+            """;
+
     private async Task<Html> RenderAsync()
     {
         string? subject = visit.Text("subject")?.Trim() is [_, ..] typed ? typed : null;
@@ -184,7 +191,7 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
         });
         return List(
             rows,
-            $"Nothing has happened yet. Each event appears here, with what your automations did.",
+            $"There are no events. {await ReachAsync(visit)} Each event appears here, with what your automations did.",
             "after",
             events.Count > ShortPageSize ? events[^2].Number : null
         );
@@ -235,7 +242,9 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
         });
         return List(
             rows,
-            $"There are no {status?.ToString().ToLowerInvariant()} runs.",
+            status is RunStatus.Failed or RunStatus.Waiting or RunStatus.Running
+                ? (Html)$"There are no {$"{status}".ToLowerInvariant()} runs."
+                : $"There are no such runs. {await ReachAsync(visit)}",
             "from",
             runs.Length > ShortPageSize ? runs[^1].Number : null
         );
@@ -276,43 +285,44 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
         List<LoggedEvent> found = await ReadEventsAsync(query, ShortPageSize + 1);
         if (found.Count == 0 && subject is not null)
             found = await ReadEventsAsync(new EventQuery { Id = subject }, ShortPageSize);
-        if (found.Count == 0)
+        // A schedule, or a timer that another timer has set, outlives the subject's events.
+        ListedRun[] others =
+            subject is not null && query is { Id: null, After: 0 }
+                ? await visit.Client.Runs.ListAsync(new(ShortPageSize) { Subject = subject }, visit.Cancellation)
+                : [];
+        if (found.Count + others.Length == 0)
             return await NothingFoundAsync(subject);
         LoggedEvent[] events = [.. found.Take(ShortPageSize)];
         ILookup<long?, ListedRun> runs = await ReadRunsAsync(events);
         List<(DateTimeOffset Time, Html Entry)> entries =
         [
-            .. Enumerable.Reverse(events).Select(one => (one.PublishedAt, Entry(one, runs[one.Number], IsOvertaken))),
+            .. Enumerable
+                .Reverse(events)
+                .Select(one => (one.PublishedAt, Entry(one, runs[one.Number].Where(IsOfHandler), IsOvertaken))),
+            .. runs.SelectMany(same => same)
+                .Where(run => !IsOfHandler(run))
+                .Concat(others)
+                .OrderBy(run => run.Number)
+                .Select(run => (TimeOf(run), Entry(run))),
         ];
-        // An automation that keeps variables for the subject also has its timers, and calls about it.
-        IEnumerable<string> programs = runs.SelectMany(same => same)
-            .Where(run => run.Program == $"{run.Deployment}/{subject}")
-            .Select(run => run.Program);
-        foreach (string program in query.After == 0 ? programs.Distinct() : [])
-        {
-            var others = new RunSelection(ShortPageSize, Program: program) { OmitsEvents = true };
-            entries.AddRange(
-                (await visit.Client.Runs.ListAsync(others, visit.Cancellation)).Select(run =>
-                    (run.Run.StartedAt, Entry(run))
-                )
-            );
-        }
         Html earlier =
             found.Count > ShortPageSize
                 ? LinkButton(visit.LinkWith(("after", events[^1].Number)), "Earlier events")
-                : None;
+                : $"""<p class="muted">{await ReachAsync(visit)}</p>""";
         Html latest = query.After > 0 ? LinkButton(visit.LinkWith(), "Latest events") : None;
         return $"""
             <div class="row pager">{earlier}{latest}</div>
             <ol class="story">{Each(entries.OrderBy(one => one.Time), one => one.Entry)}</ol>
             """;
 
+        static bool IsOfHandler(ListedRun run) => run.Run.Cause.Trigger == "Event";
+
         // Only an event that has arrived after a failure prevents a retry. One that was already waiting does not.
         bool IsOvertaken(ListedRun run) =>
             events
                 .Where(one => one.PublishedAt > run.Run.EndedAt)
                 .SelectMany(one => runs[one.Number])
-                .Any(later => later.Program == run.Program && RunView.HasStarted(later));
+                .Any(later => later.Program == run.Program && later.Run.HasStarted);
     }
 
     /// <summary>
@@ -347,15 +357,19 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
             !links.IsEmpty,
             $"<br>{(near.Count > 0 ? "Did you mean:" : "The name must be exact, as in:")}{links}"
         );
-        Html text = $"No such event has arrived, or it is too old to be kept. So no automation has run for it.{hint}";
+        Html text = $"Nothing was found. {await ReachAsync(visit)}{hint}";
         return $"""<section class="card">{Empty(text)}</section>""";
     }
+
+    /// <summary>A timer that waits has its place in a timeline at the time when it is due.</summary>
+    private static DateTimeOffset TimeOf(ListedRun run) =>
+        run.Run is { EndedAt: null, DueAt: { } due } ? due : run.Run.StartedAt;
 
     private Html Entry(ListedRun run) =>
         Entry(
             $"run {run.Number}",
             RunView.CauseOf(run),
-            run.Run.StartedAt,
+            TimeOf(run),
             None,
             RunView.Render(visit, run, TitleOf(run.Deployment), isOvertaken: false)
         );

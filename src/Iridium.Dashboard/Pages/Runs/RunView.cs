@@ -26,8 +26,9 @@ internal static class RunView
     public static Html CauseOf(ListedRun run) =>
         run.Run.Cause switch
         {
+            { Trigger: "Timer" or "Send" } cause =>
+                $"{cause.Trigger} <code>{cause.Function}()</code> <b>{Invisible.Escape(cause.Subject)}</b>",
             { EventType: [_, ..] type, Subject: var subject } => HeadlineOf(type, subject),
-            { Trigger: "Timer", Function: var function } => $"Timer <code>{function}()</code>",
             { Function: var function } => $"Call of <code>{function}()</code>",
         };
 
@@ -52,7 +53,7 @@ internal static class RunView
     {
         // A key is negative, and the numbers in an address are not.
         string link = visit.Link("debug", ("name", run.Program), ("do", "run"), ("run", ~run.Run.Key));
-        return HasStarted(run) ? LinkButton(link, "Debug", "small") : None;
+        return run.Run.HasStarted ? LinkButton(link, "Debug", "small") : None;
     }
 
     /// <param name="title">That of its automation.</param>
@@ -60,10 +61,14 @@ internal static class RunView
     public static Html Render(Visit visit, ListedRun listed, string title, bool isOvertaken)
     {
         ProgramRun run = listed.Run;
+        Html target = When(
+            run.Target is not null,
+            $"""<span class="muted">to {Invisible.Escape(run.Target ?? "")}</span>"""
+        );
         // The script loads the steps once, and again when this changes.
         string state = Format($"{listed.Number} {run.Status} {listed.WaitsFor} {listed.WaitsUntil:O}");
         Html steps = When(
-            HasStarted(listed) && run.Status != RunStatus.Retried,
+            listed.Run.HasStarted && run.Status != RunStatus.Retried,
             $"""
             <div class="steps" data-keep data-once data-path="{state}"
               data-part="{visit.Link("steps", ("run", listed.Number))}">
@@ -73,7 +78,7 @@ internal static class RunView
         return $"""
             <li class="run" data-path="{listed.Number}"><div class="row">
               <a class="name" href="{visit.Link("automation", ("name", listed.Deployment))}">{title}</a>
-              <code class="muted">{run.Cause.Function}()</code>{Status(run.Status)}
+              <code class="muted">{run.Cause.Function}()</code>{target}{Status(run.Status)}
               <div class="row end grow">{Buttons(visit, listed, title, isOvertaken)}</div></div>
               <div>{steps}</div><div>{OutcomeOf(visit, listed)}
                 {When(isOvertaken && run.Status == RunStatus.Failed, $"<p class=\"muted\">{Overtaken}</p>")}</div>
@@ -150,7 +155,8 @@ internal static class RunView
             { WaitsUntil: { } until } => $"until {Period.Clock(until)}",
             { Run.Status: RunStatus.Failed or RunStatus.Retried or RunStatus.Dismissed } =>
                 $"{visit.Wording.Of(listed.Run.Outcome)}",
-            { Run.Status: RunStatus.Cancelled or RunStatus.Skipped } => $"{ReasonOf(visit, listed.Run)}",
+            { Run.Status: RunStatus.Cancelled or RunStatus.Skipped or RunStatus.Waiting } =>
+                $"{ReasonOf(visit, listed.Run)}",
             _ => None,
         };
 
@@ -159,17 +165,17 @@ internal static class RunView
             ? "The automation was turned off."
             : visit.Wording.OfService(run.Outcome);
 
-    public static bool HasStarted(ListedRun run) => run.Run.Cause is not { Trigger: "Event", Call: "" };
-
     /// <summary>Renders what only an operator needs of a run.</summary>
     private static Html Details(Visit visit, ListedRun listed)
     {
         ProgramRun run = listed.Run;
         string name = Invisible.Escape(listed.Program);
-        Html instance = HasStarted(listed) ? Anchor(visit.Link("program", ("name", listed.Program)), name) : $"{name}";
+        Html instance = listed.Run.HasStarted
+            ? Anchor(visit.Link("program", ("name", listed.Program)), name)
+            : $"{name}";
         Html input = When(
             run.Cause.Input.Length > 0,
-            Fact(run.Cause.EventType.Length > 0 ? "Data" : "Arguments", Invisible.Escape(run.Cause.Input))
+            Fact(run.Cause.Trigger == "Event" ? "Data" : "Arguments", Invisible.Escape(run.Cause.Input))
         );
         return $"""
             <details class="data"><summary>Details</summary><dl class="facts">{Fact("Instance", instance)}
@@ -193,9 +199,12 @@ internal static class RunView
             $""" <span class="muted">→ {step.Result}</span>"""
         );
         Html error = When(step.Error is not null, $""" <span class="error">{visit.Wording.Of(step.Error)}</span>""");
+        Html text = step.DueAt is { } due
+            ? (Html)$"Set a timer for {Period.Clock(due)}"
+            : $"{visit.Wording.Of(step.Text)}";
         return $"""
             <li data-kind="{label}"><span class="kind">{label}</span>
-              <pre class="grow">{visit.Wording.Of(step.Text)}{result}{error}</pre>
+              <pre class="grow">{text}{result}{error}</pre>
               {(step.Time is { } time ? Period.Clock(time) : None)}</li>
             """;
     }
@@ -210,7 +219,7 @@ internal static class RunView
         Html until = listed.WaitsUntil is { } end ? (Html)$"Waits until {Period.Clock(end)} ({Time(end)})" : $"Waits";
         Html place = listed.WaitingLine is [_, ..] line
             ? (Html)$"<pre>{line}</pre>"
-            : $"<div>{visit.Wording.OfService(listed.WaitsFor)}</div>";
+            : $"<div>{visit.Wording.OfService(listed.WaitsFor ?? run.Outcome)}</div>";
         Html limit = When(
             listed.WaitsFor?.Contains("rate limit", StringComparison.Ordinal) == true,
             $" for its turn at another service"
@@ -245,7 +254,7 @@ internal static class RunView
             ? "Give up on this run? It will not be completed."
             : $"Give up on the failed runs of {PlainName(run.Program, title)}? They will not be completed.";
         Html dismiss = Button(visit.Link("dismiss", ("name", run.Program)), "Dismiss", question, "small");
-        string? subject = run.Run.Cause is { EventId: [_, ..], Subject: [_, ..] about } ? about : null;
+        string? subject = run.Run.Cause is { Trigger: "Event", Subject: [_, ..] about } ? about : null;
         if (isOvertaken && subject is not null)
             return $"{debug}{dismiss}{RedeliveryActions.RenderAnewButton(visit, run.Deployment, subject, "small")}";
         Html retry = AskButton(

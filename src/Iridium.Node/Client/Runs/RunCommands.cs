@@ -11,7 +11,7 @@ internal static class RunCommands
     public static Command CreateList()
     {
         var deployment = new TextOption("--deployment", "name", "Only the runs of this deployment");
-        var subject = new TextOption("--subject", "key", "Only the runs of events with this subject");
+        var subject = new TextOption("--subject", "key", "Only the runs of this subject");
         var id = new TextOption("--event", "id", "Only the runs of this event");
         var status = new TextOption("--status", "status", "Only the runs with this status, such as failed or queued");
         return new ClientCommand(
@@ -35,9 +35,10 @@ internal static class RunCommands
                 $"There are no such runs in {session.TenantText}.",
                 ("STARTED", row => row.StartedAt),
                 ("PROGRAM", row => row.Program),
-                ("FUNCTION", row => row.Function),
+                ("FUNCTION", row => row.Target is null ? row.Function : $"{row.Target}.{row.Function}"),
                 ("EVENT", row => row.Event),
                 ("STATUS", row => row.Status),
+                ("UNTIL", row => row.WaitsUntil),
                 ("OUTCOME", row => (row.Result ?? row.Reason)?.ReplaceLineEndings(" "))
             );
         }

@@ -4,6 +4,7 @@ using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Events;
 using Iridium.Runtime.Protocol;
 using Iridium.Runtime.Restores;
+using Iridium.Runtime.Runs;
 
 namespace Iridium.Runtime.Execution;
 
@@ -47,7 +48,7 @@ internal sealed class HostCallBroker(
 
     public Causation Causation { get; } = new(context.Id.Name, snapshot.Identity.Secret.Memory, snapshot.Causation);
 
-    public ProgramTimers Timers => field ??= new(_id, log.Clock, Schedule, inbox);
+    public ProgramTimers Timers => field ??= new(_id, log.Clock, Schedule, inbox, log, Events);
 
     public CallChains Chains { get; } = new(context, log, inbox, snapshot);
 
@@ -132,6 +133,7 @@ internal sealed class HostCallBroker(
             HostCallRequest.Send send => Send(machine, send),
             HostCallRequest.CancelTimer cancel => Timers.Cancel(
                 cancel,
+                inbox.RunningCall(machine) is { } by ? $"{by.Function}()" : "Its instance",
                 machine.IsInPlainCall ? inbox.First : null,
                 context.IsService && cancel.Number <= machine.HostCallsBefore ? _cancelledTimers : null
             ),
@@ -337,7 +339,7 @@ internal sealed class HostCallBroker(
 
     public void NoteDelivered(RuntimeMachine machine, long message)
     {
-        if (Schedule.FindUndelivered(message) is { Cancels: not 0, Chain.Count: 0 } cancellation)
+        if (Schedule.FindUndelivered(message)?.Call is { Cancels: not 0, Chain.Count: 0 } cancellation)
             Operations.BeginGracePeriod(cancellation.Cancels, TimeSpan.FromMilliseconds(machine.CallTimeout));
         Schedule.Delivered(message);
     }
@@ -454,7 +456,7 @@ internal sealed class HostCallBroker(
     }
 
     /// <summary>Removes a timer that is due, and sets a schedule's timer again.</summary>
-    public ScheduledCall TakeDue(long number)
+    private ScheduledCall TakeDue(long number)
     {
         ScheduledCall timer = Schedule.RemoveTimer(number)
             ?? throw log.Diverged("it does not set a timer that had fired");
@@ -462,6 +464,12 @@ internal sealed class HostCallBroker(
         if (log.IsLive)
             log.Observer?.TimerFired(TimeSpan.FromMicroseconds(log.Clock.Monotonic - timer.Due));
         return timer;
+    }
+
+    public void Skip(long number)
+    {
+        ScheduledCall timer = TakeDue(number);
+        Timers.Skip(timer, isVoid: Ending.Precedes(timer.Call, timer.Number, timer.Due));
     }
 
     public void Fire(long number, RuntimeMachine? machine)
@@ -646,6 +654,7 @@ internal sealed class HostCallBroker(
             Mode = (int)CallMode.OneWay,
             TraceParent = TraceParentOf(machine) ?? "",
             Depth = Events.DepthOf(machine, send),
+            HandlerRun = inbox.RunningCall(machine) is { Event: not null } handler ? ProgramRun.KeyOf(handler) : 0,
         };
         // A timer gets another cause when it fires.
         if (!isOwn)
@@ -825,6 +834,7 @@ internal sealed class HostCallBroker(
     private void Emit(ScheduledCall message)
     {
         log.Tracker?.Requested(OutsideRequest.Of(message));
+        log.Observer?.MessagePosted(message);
         Transmit(message);
     }
 

@@ -1,11 +1,24 @@
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library.Modules.Programs;
+using Iridium.Runtime.Events;
+using Iridium.Runtime.Runs;
 using Iridium.Runtime.Schedules;
 
 namespace Iridium.Runtime.Execution;
 
 /// <summary>Sets, repeats and cancels the timers of <c>send()</c> and <c>schedule()</c>.</summary>
-internal sealed class ProgramTimers(ProgramId id, ProgramClock clock, Schedule schedule, Inbox inbox)
+/// <remarks>
+/// Only the end of the program may remove a timer without telling the observer. Its run would wait for ever.
+/// </remarks>
+/// <param name="log">Null, like <paramref name="events"/>, for a test's own timers, which have no runs.</param>
+internal sealed class ProgramTimers(
+    ProgramId id,
+    ProgramClock clock,
+    Schedule schedule,
+    Inbox inbox,
+    Journal? log = null,
+    EventGate? events = null
+)
 {
     /// <summary>Three hundred years are as good as more, and still a date.</summary>
     private const long MaxDelayMicroseconds = 10_000_000_000_000_000;
@@ -37,8 +50,29 @@ internal sealed class ProgramTimers(ProgramId id, ProgramClock clock, Schedule s
     {
         HostResultData result = Prepare(timer, send, schedule.FindSchedule(timer.Recurrence), id, clock);
         if (result.Value is not null)
-            schedule.AddTimer(timer);
+            Add(timer);
         return result;
+    }
+
+    /// <summary>Adds a timer that has its time, in place of the one that has its number.</summary>
+    public void Add(ScheduledCall timer)
+    {
+        if (timer.Call.Run == 0 && events is { ListsTimers: true })
+            timer.Call.Run = ProgramRun.KeyOf(timer: timer.Number, due: timer.Due);
+        if (schedule.RemoveTimer(timer.Number) is { } replaced && replaced.Call.Run != timer.Call.Run)
+            Drop(replaced, "Its schedule was set to other times.");
+        schedule.AddTimer(timer);
+        log?.Observer?.TimerChanged(timer, RunStatus.Waiting);
+    }
+
+    /// <summary>Notes that a timer that was due does not run.</summary>
+    /// <param name="isVoid">Whether an earlier event ends the instance.</param>
+    public void Skip(ScheduledCall timer, bool isVoid)
+    {
+        if (isVoid)
+            Drop(timer, "An earlier event has ended its instance.");
+        else
+            log?.Observer?.TimerChanged(timer, RunStatus.Skipped, ProgramRun.Overlapped);
     }
 
     /// <summary>Gives a timer its time, without setting it.</summary>
@@ -118,34 +152,55 @@ internal sealed class ProgramTimers(ProgramId id, ProgramClock clock, Schedule s
     public void Repeat(ScheduledCall fired)
     {
         if (fired.Recurrence?.Clone() is { } rule && Advance(rule, fired.Due, clock) is { } due)
-            schedule.AddTimer(new ScheduledCall(fired) { Recurrence = rule, Due = due });
+        {
+            var next = new ScheduledCall(fired) { Recurrence = rule, Due = due };
+            // With the event of the handler that has set it, a schedule would keep that event for ever.
+            (next.Call.Run, next.Call.HandlerRun) = (0, 0);
+            Add(next);
+        }
     }
 
     /// <summary>Takes back the timers that were set after a host call, and the cancellations since.</summary>
     /// <param name="removed">What was cancelled or replaced. A call that was queued joins the end of the queue.</param>
     public void Undo(long undoneTo, List<ScheduledCall> removed)
     {
+        const string Reason = "The run that had set its timer has exceeded a limit, and was undone.";
         foreach (ScheduledCall timer in schedule.Timers.Where(timer => timer.Number > undoneTo).ToArray())
-            schedule.RemoveTimer(timer.Number);
+            Drop(schedule.RemoveTimer(timer.Number)!, Reason);
         foreach (Call fired in inbox.Queued.Where(call => call.Timer > undoneTo).ToArray())
+        {
             inbox.Remove(fired);
+            Drop(OfFired(fired), Reason);
+        }
         // A schedule that was replaced and then cancelled is in the list twice, and its earliest state must win.
         foreach (ScheduledCall timer in Enumerable.Reverse(removed))
         {
             if (timer.Number == 0)
+            {
                 inbox.Enqueue(timer.Call);
+                log?.Observer?.TimerChanged(timer, RunStatus.Waiting);
+            }
             else
-                schedule.AddTimer(timer);
+                Add(timer);
         }
     }
 
+    /// <summary>Returns the call of a timer that has fired as a timer without a number.</summary>
+    public static ScheduledCall OfFired(Call call) => new() { Call = call, Due = call.Due };
+
     /// <summary>Removes a timer, and its calls that have not started.</summary>
+    /// <param name="by">Who cancels it, as the subject of a sentence.</param>
     /// <param name="running">
     /// The plain call that is running, which is left alone, also if it runs the loop and another call's task asks.
     /// </param>
     /// <param name="removed">Receives what <see cref="Undo"/> needs to undo this.</param>
     /// <returns>Whether a call was prevented, or the error.</returns>
-    public HostResultData Cancel(HostCallRequest.CancelTimer cancel, Call? running, List<ScheduledCall>? removed = null)
+    public HostResultData Cancel(
+        HostCallRequest.CancelTimer cancel,
+        string by,
+        Call? running,
+        List<ScheduledCall>? removed = null
+    )
     {
         if (cancel.Program != id.ToString())
             return HostResultData.Error(
@@ -153,12 +208,15 @@ internal sealed class ProgramTimers(ProgramId id, ProgramClock clock, Schedule s
                 $"only the program that set a timer can cancel it; this one belongs to {cancel.Program}"
             );
         ScheduledCall? pending = cancel.Number > 0 ? schedule.RemoveTimer(cancel.Number) : null;
-        if (pending is not null)
-            removed?.Add(pending);
-        Call[] waiting = inbox.RemoveCallsOfTimer(cancel.Number, running);
-        removed?.AddRange(waiting.Select(call => new ScheduledCall { Call = call }));
-        return HostResultData.OfObject(pending is not null || waiting.Length > 0);
+        List<ScheduledCall> cancelled = pending is null ? [] : [pending];
+        cancelled.AddRange(inbox.RemoveCallsOfTimer(cancel.Number, running).Select(OfFired));
+        cancelled.ForEach(timer => Drop(timer, $"{by} has cancelled its timer."));
+        removed?.AddRange(cancelled);
+        return HostResultData.OfObject(cancelled.Count > 0);
     }
+
+    private void Drop(ScheduledCall timer, string reason) =>
+        log?.Observer?.TimerChanged(timer, RunStatus.Cancelled, reason);
 
     /// <summary>
     /// Another program decides about the occurrences that it gets. Those that have not reached it count as waiting

@@ -52,7 +52,7 @@ internal sealed class Schedule
 
     public bool IsUndelivered(long number) => _outgoing.ContainsKey(number);
 
-    public Call? FindUndelivered(long number) => _outgoing.GetValueOrDefault(number)?.Call;
+    public ScheduledCall? FindUndelivered(long number) => _outgoing.GetValueOrDefault(number);
 
     /// <summary>Counts the occurrences of a schedule that another program has not accepted yet.</summary>
     public int CountUndelivered(long schedule) => _undeliveredBySchedule.GetValueOrDefault(schedule);

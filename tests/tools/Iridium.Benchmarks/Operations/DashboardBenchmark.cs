@@ -65,12 +65,26 @@ internal sealed class DashboardBenchmark : IBenchmark
                 total += number
         """;
 
+    /// <summary>The reminder of a booking, and a schedule whose later occurrences have no event.</summary>
+    private const string Bookings = """
+        from iridium import on, schedule, send
+
+        @on("booked", per="subject")
+        def plan(event):
+            send(remind, after=21 * 86400)
+            if event.data:
+                send(follow_up)
+
+        def remind(): pass
+        def follow_up(): schedule(remind, every=30 * 86400)
+        """;
+
     private const int SpinRounds = 1_000_000;
 
     public string Verb => "dashboard";
 
     public string Summary =>
-        "pages with a million programs or events, the debugger, and paging: --filter pages, console, steps or paging";
+        "pages with a million programs or events, and more: --filter pages, console, timers, steps or paging";
 
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
@@ -83,6 +97,7 @@ internal sealed class DashboardBenchmark : IBenchmark
             ("paging", () => Paging(site, options)),
             ("pages", () => Pages(site, store, options)),
             ("console", () => CustomerPages(options)),
+            ("timers", () => SubjectAmongTimers(options)),
         ];
         foreach (Figure figure in parts.Where(part => options.Wants(part.Name)).SelectMany(part => part.Measure()))
             yield return figure;
@@ -127,7 +142,7 @@ internal sealed class DashboardBenchmark : IBenchmark
             ("automation?name=thanks", "Recent runs"),
             ("activity", "order-"),
             ("activity?subject=invoice-7", "reminders"),
-            ("activity?subject=unknown-7", "No such event"),
+            ("activity?subject=unknown-7", "Nothing was found"),
             ("activity?status=Waiting", "invoice-49"),
             ("activity?automation=reminders", "invoice-49"),
             ("activity?automation=thanks&status=Failed", "There are no failed runs"),
@@ -150,6 +165,41 @@ internal sealed class DashboardBenchmark : IBenchmark
             while (!done.IsCancellationRequested)
                 await work();
         }
+    }
+
+    /// <summary>A customer's pages while 100,000 bookings each wait for their reminder. No row is copied.</summary>
+    private static IEnumerable<Figure> SubjectAmongTimers(BenchmarkOptions options)
+    {
+        using var store = new BenchmarkStore();
+        using var site = new Site(store.Location);
+        IridiumClient client = site.Client;
+        client.DeployAsync("bookings", new ProgramSource(Bookings, "bookings.py")).Wait();
+        int count = options.Scaled(100_000);
+        Parallel
+            .ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = 64 }, async (number, token) =>
+                await client.PublishAsync(new("booked", number == 0) { Subject = $"booking-{number}" }, token)
+            )
+            .Wait();
+        while (client.CountWaitingEventsAsync().Result > 0 || Waiting() != count + 1)
+            Thread.Sleep(500);
+        if (BenchmarkStore.IsPostgreSql)
+            store.Execute("VACUUM ANALYZE");
+        (string Page, string Expected)[] pages =
+        [
+            ("activity?subject=booking-0", "Waits until"),
+            ($"activity?subject=booking-{count - 1}", "Waits until"),
+            ("activity?subject=unknown-7", "The log reaches back to"),
+            ("activity?status=Waiting", "remind()"),
+        ];
+        foreach ((string page, string expected) in pages)
+        {
+            if (!site.Get(page).Html.Contains(expected, StringComparison.Ordinal))
+                throw new InvalidOperationException($"{page} lacks {expected}.");
+            string name = $"{count} timers: /{page}";
+            yield return Duel.Run(name, "ms", options.Rounds, () => site.Get(page).Milliseconds, "500").Single();
+        }
+
+        long Waiting() => client.GetDeploymentHandle("bookings").CountUnfinishedRunsAsync().Result;
     }
 
     /// <summary>Each program has a run, and one in ten has a failure.</summary>

@@ -25,10 +25,10 @@ internal sealed class EventWorkload(Simulation world, Clients clients) : Workloa
         SELECT (SELECT COUNT(*) FROM iridium_program p WHERE name LIKE 'desk/iridium.event-%' AND ended_at IS NOT NULL
             AND failures = 0 AND calls > 0
             AND (SELECT COUNT(*) FROM iridium_run r WHERE r.tenant = p.tenant AND r.program = p.name
-                AND r.status = 'succeeded') <> 1)
+                AND r.status = 'succeeded' AND r.handler IS NOT NULL) <> 1)
             + (SELECT COUNT(*) FROM iridium_run k WHERE packed_instance IS NOT NULL
                 AND (SELECT COUNT(*) FROM iridium_run r WHERE r.tenant = k.tenant AND r.program = k.program
-                    AND r.status = 'succeeded') <> 1)
+                    AND r.status = 'succeeded' AND r.handler IS NOT NULL) <> 1)
         """;
 
     private const string Tally = """

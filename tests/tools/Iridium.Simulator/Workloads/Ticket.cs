@@ -51,6 +51,7 @@ internal sealed class Ticket(Simulation world, ProgramId instance, string name, 
             $"""
             SELECT r.*, e.id FROM iridium_event e JOIN iridium_run r ON r.tenant = e.tenant AND r.event = e.number
             WHERE e.tenant = (SELECT id FROM iridium_tenant WHERE name = {instance.Tenant}) AND e.subject = {name}
+                AND r.handler IS NOT NULL
             """,
             row => new StoredRun(
                 row.Long("number"),
@@ -127,7 +128,7 @@ internal sealed class Ticket(Simulation world, ProgramId instance, string name, 
             FROM iridium_event e JOIN iridium_run r ON r.tenant = e.tenant AND r.event = e.number
             LEFT JOIN iridium_inbox n ON n.tenant = r.tenant AND n.run = r.number
             WHERE e.tenant = (SELECT id FROM iridium_tenant WHERE name = {instance.Tenant}) AND e.subject = {name}
-                AND r.status <> 'succeeded'
+                AND r.status <> 'succeeded' AND r.handler IS NOT NULL
             """,
             row =>
                 $"{row.Text("id")} {row.Text("handler")} {row.Text("status")}: "

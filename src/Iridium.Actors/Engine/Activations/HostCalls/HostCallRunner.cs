@@ -144,6 +144,10 @@ internal sealed class HostCallRunner(
             Generation = operations.Generation,
             Addressee = send.Addressee,
             WhenAccepted = activation.IsNamed ? _tellAccepted : null,
+            WhenHeld =
+                activation.IsNamed && invoke is { Mode: CallMode.OneWay, Cancels: 0 }
+                    ? reason => actor.Tell(new StepInput.MessagesHeld(send.Program, reason), ActorRefs.NoSender)
+                    : null,
         };
         if (activation.Grants.DenyCall(send.Program, Id.Name) is { } denial)
         {
@@ -195,10 +199,7 @@ internal sealed class HostCallRunner(
             transmitter.Detach(request);
     }
 
-    /// <returns>
-    /// The failure of a send whose recipient does not exist, or that is not granted; otherwise null. A send to a
-    /// program that has ended is dropped.
-    /// </returns>
+    /// <returns>The failure of a send that can never arrive; otherwise null.</returns>
     private ProgramFailure? Complete(StepInput.MessageCompleted completed)
     {
         _abandoned.Remove(completed.Number);
@@ -208,7 +209,7 @@ internal sealed class HostCallRunner(
             Hold(-SizeOf(sent));
         if (
             request?.Body is not Invoke { Mode: CallMode.OneWay, Cancels: 0 } send
-            || completed.Response is not Failed { Kind: not FailureKind.Ended } failure
+            || completed.Response is not Failed failure
         )
             return null;
         string reason = Log.Escape(failure.Message);

@@ -151,10 +151,15 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
     private static bool IsValid(ProgramRun run) =>
         run.Key < 0
         && Enum.IsDefined(run.Status)
-        && run.Status is not (RunStatus.Queued or RunStatus.Skipped)
+        && run is not ({ Status: RunStatus.Queued } or { Status: RunStatus.Skipped, DueAt: null })
+        && (run.Target is null || IsProgram(run.Target))
+        && (run.Subject is null || IsText(run.Subject))
         && run.Cause.CalculateSize() + run.Outcome.Length + run.Traceback.Length <= MaxText
-        // The row of a run that has not ended is billed once, and so must not grow.
-        && run is { EndedAt: not null } or { Outcome: "", Traceback: "" };
+        // The row of a run that has not ended is billed once, and so has no more than the reason of a send.
+        && run
+            is { EndedAt: not null }
+                or { Traceback: "", Outcome: "" }
+                or { Traceback: "", Target: not null, Outcome.Length: <= 400 };
 
     private static long LengthOf(ProgramFailure failure) =>
         (long)failure.Function.Length + failure.Type.Length + failure.Message.Length + failure.Traceback.Length;

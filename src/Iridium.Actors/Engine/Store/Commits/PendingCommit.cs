@@ -38,7 +38,7 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
         Bytes += RowBytes * (commit.SettledHostCalls.Count + commit.AnsweredHostCalls.Count);
         Bytes += 2 * RowBytes * (commit.Failures.Count + commit.CallWatches.Count + commit.AcceptedEvents.Count);
         HistoryBytes += 3 * RowBytes * commit.Runs.Count;
-        Bytes += HistoryBytes;
+        Bytes += HistoryBytes + commit.Runs.Sum(run => (long)(run.Call?.Length ?? 0));
         if (commit.OriginBlobs is { } blobs)
             Bytes += blobs.Sum(blob => (long)blob.Length);
     }

@@ -214,7 +214,12 @@ internal sealed class Deletions(SqlDatabase database)
         IEnumerable<LockedProgram> failed = programs.Where(program => program.Record.State.LastFailure is not null);
         foreach (IGrouping<long, LockedProgram> ofTenant in failed.GroupBy(one => one.Tenant).OrderBy(one => one.Key))
             FailureTable.Forget(transaction, ofTenant.Key, [.. ofTenant.Select(program => program.Instance)]);
-        DeletionLog.Add(transaction, programs, isReplacement);
+        // Disabling has recorded the loss of the name. A later number would reject the sends that have waited since.
+        DeletionLog.Add(
+            transaction,
+            programs.Where(one => !(isReplacement && one.Record.State.Detail == DeploymentStates.WasDisabled)),
+            isReplacement
+        );
         RemoveRows(transaction, programs);
         long[] instances = [.. programs.Select(program => program.Instance)];
         foreach (LockedProgram program in programs)

@@ -37,7 +37,7 @@ internal sealed partial record StoreTable(string Name, string Size)
     private const string RunsOfEvent = """
         (SELECT COALESCE(SUM(300 + 4 * length(u.program) + length(u.cause)
             + COALESCE(length(u.outcome), 0) + COALESCE(length(u.traceback), 0)
-            + COALESCE(length(u.packed_instance), 0)), 0)
+            + COALESCE(length(u.packed_instance), 0) + COALESCE(length(u.call), 0)), 0)
         FROM iridium_run u WHERE u.tenant = @tenant AND u.event = @number)
         """;
 
@@ -132,7 +132,10 @@ internal sealed partial record StoreTable(string Name, string Size)
             Deployment = UnfinishedDeployment,
             IsDeletedWithTenant = true,
         },
-        new("iridium_run", "300 + 2 * #deployment + 2 * #program + #handler + #cause + #outcome + #traceback")
+        new(
+            "iridium_run",
+            "300 + 2 * #deployment + 2 * #program + 2 * #subject + #target + #call + #cause + #outcome + #traceback"
+        )
         {
             IsPaged = true,
             IsCounted = "@event IS NULL",

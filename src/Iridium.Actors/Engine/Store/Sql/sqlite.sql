@@ -103,6 +103,7 @@ CREATE TABLE iridium_tenant (
     expired_deletion INTEGER NOT NULL DEFAULT 0, -- The number of its latest deletion whose row has expired.
     stored_bytes INTEGER NOT NULL DEFAULT 0, -- Code, state, results and unfinished work.
     history_bytes INTEGER NOT NULL DEFAULT 0,
+    pruned_before TIMESTAMP,                -- The budget for history has removed the finished events before this time.
     nearly_full_at TIMESTAMP,               -- When it was last told that it is nearly full.
     recounts INTEGER NOT NULL DEFAULT 0,    -- Fences the repairs of iridium_usage.
     sampled_calls INTEGER NOT NULL DEFAULT 0, -- These three are the sums of all samples that were ever taken.
@@ -646,8 +647,9 @@ CREATE INDEX iridium_event_subject ON iridium_event (tenant, subject, published_
 -- The events and the ids that have passed their age limits.
 CREATE INDEX iridium_event_expiry ON iridium_event (expires_at);
 
--- What has become of an event at one handler, or of a call or a timer. The run of an event exists from its
--- publication, and is removed with the event. Any other run is removed with its program, or when it expires.
+-- What has become of an event at one handler, or of a call, a timer or a send. A handler's run exists from the
+-- publication, and is removed with the event, as are its timers and sends. Any other run is removed with its program,
+-- or when it expires.
 CREATE TABLE iridium_run (
     tenant INTEGER NOT NULL,
     number INTEGER PRIMARY KEY AUTOINCREMENT,
@@ -658,9 +660,13 @@ CREATE TABLE iridium_run (
     status TEXT NOT NULL CHECK (status IN
         ('queued', 'running', 'waiting', 'succeeded', 'failed', 'retried', 'dismissed', 'cancelled', 'skipped')),
     instance INTEGER,                       -- The program whose end or deletion can still change the row.
-    event INTEGER,                          -- The number of its event.
-    handler TEXT,                           -- The function that gets that event.
+    event INTEGER,                          -- The number of its event, or of the event whose handler has set or sent it.
+    handler TEXT,                           -- The function that gets that event; null for a timer or a send.
     call_key TEXT,                          -- The key of that event's row in the inbox.
+    subject TEXT,                           -- That of its instance. A handler's run has it in its event instead.
+    due_at TIMESTAMP,                       -- The time of a timer, until it starts.
+    target TEXT,                            -- The other program to which it sends its call.
+    call BLOB,                              -- A Call of journal.proto, with which a timer or a send can start anew.
     started_at TIMESTAMP NOT NULL,          -- When it was queued, until it starts.
     ended_at TIMESTAMP,
     expires_at TIMESTAMP,
@@ -683,6 +689,8 @@ CREATE INDEX iridium_run_deployment_status ON iridium_run (tenant, deployment, s
     WHERE status <> 'succeeded';
 -- The runs of an event, and the oldest runs that have none.
 CREATE INDEX iridium_run_event ON iridium_run (tenant, event, number);
+-- The calls, timers and sends of a subject.
+CREATE INDEX iridium_run_subject ON iridium_run (tenant, subject, number) WHERE subject IS NOT NULL;
 -- The runs that a program's end cancels, or that a dismissal or a deletion changes.
 CREATE INDEX iridium_run_instance ON iridium_run (tenant, instance) WHERE instance IS NOT NULL;
 -- The runs of calls and timers that have expired.
