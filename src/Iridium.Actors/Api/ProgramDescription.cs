@@ -158,6 +158,9 @@ public sealed record ProgramQuery
     /// <summary>Only programs that have not ended. It applies instead of <see cref="Status"/>.</summary>
     internal bool IsAlive { get; init; }
 
+    /// <summary>Only programs with a failed run that is neither repaired nor dismissed.</summary>
+    internal bool HasFailedRun { get; init; }
+
     /// <summary>Only the programs with these row ids; null for any.</summary>
     internal long[]? Instances { get; init; }
 

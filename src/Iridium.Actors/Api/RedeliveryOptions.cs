@@ -1,6 +1,6 @@
 namespace Iridium.Actors;
 
-/// <summary>Selects the logged events to deliver. It needs a time, a subject or both.</summary>
+/// <summary>Selects the logged events to deliver. It needs a time, a subject or an event.</summary>
 public sealed record RedeliveryOptions
 {
     /// <summary>Only events that Iridium has stored at this time or later.</summary>
@@ -9,11 +9,17 @@ public sealed record RedeliveryOptions
     /// <summary>Only events with this subject.</summary>
     public string? Subject { get; init; }
 
-    /// <summary>Whether failed runs start anew too, which repeats their effects.</summary>
+    /// <summary>Only the event with this id. With <see cref="Again"/>, it runs even if it has succeeded.</summary>
+    public string? Event { get; init; }
+
+    /// <summary>Whether failed and cancelled runs start anew too, which repeats their effects.</summary>
     public bool Again { get; init; }
 
     /// <summary>The most events to examine in a second; <see langword="null"/> for no limit.</summary>
     public int? Rate { get; init; }
+
+    /// <summary>The number of the only run to start anew, for the dashboard. It needs <see cref="Again"/>.</summary>
+    internal long? Run { get; init; }
 }
 
 /// <summary>What a redelivery would do.</summary>

@@ -12,13 +12,6 @@ public sealed record RetryOptions
     public CallId? Call { get; init; }
 
     /// <summary>
-    /// Whether to send the same call anew, on the program's present variables, instead of resuming it. Its effects then
-    /// happen again. A failure is sent again at most once. Without a <see cref="Call"/>, the oldest failed event
-    /// goes first.
-    /// </summary>
-    public bool Again { get; init; }
-
-    /// <summary>
     /// Whether to move a call that still waits to the current version. It keeps its deadlines and its steps in flight.
     /// Without a <see cref="Call"/>, all calls of the program that wait are moved.
     /// </summary>
@@ -34,8 +27,7 @@ public sealed record RetryOptions
     public bool DryRun { get; init; }
 
     /// <summary>
-    /// If a call of the program has been resumed with this key, nothing happens, and the result names that call. With
-    /// <see cref="Again"/>, it requires <see cref="Call"/>, and that call is sent again at most once.
+    /// If a call of the program has been resumed with this key, nothing happens, and the result names that call.
     /// </summary>
     public string? IdempotencyKey { get; init; }
 
@@ -67,8 +59,8 @@ public sealed record RetryResult
     public string Failure { get; init; } = "";
 
     /// <summary>
-    /// What the program has done outside since the call began, such as <c>payments.charge('ada', 1200)</c>. Only
-    /// <see cref="RetryOptions.Again"/> repeats it. Like the other lists, it has at most 50 lines.
+    /// What the program has done outside since the call began, such as <c>payments.charge('ada', 1200)</c>. The
+    /// retry does not repeat it. Like the other lists, it has at most 50 lines.
     /// </summary>
     public ImmutableArray<string> Effects { get; init; } = [];
 

@@ -72,7 +72,7 @@ internal sealed class JobSteps(ClientContext context, NodeServices node)
             if (job.IsBatch)
                 return await new BatchStep(job, context, node, store).RunAsync(step.MaxPrograms).ConfigureAwait(false);
             if (job.Description is { Action: JobAction.Redeliver, Tenant: var tenant })
-                return await new Redeliverer(tenant, context, node, store)
+                return await new Redeliverer(tenant, node, store)
                     .StepAsync(job, step.MaxPrograms)
                     .ConfigureAwait(false);
             if (!job.IsDeletion)

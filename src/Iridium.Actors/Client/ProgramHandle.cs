@@ -256,18 +256,6 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             throw new ArgumentException($"The call belongs to '{call.Program}', and not to '{id}'.", nameof(options));
         if (options.IdempotencyKey is { } key)
             Names.ValidateNonEmpty(key, nameof(options), "idempotency key");
-        if (options is { Again: true } and ({ Waiting: true } or { RepeatStep: true }))
-            throw new ArgumentException(
-                "Sending a call again repeats all of it, and cannot be combined with moving a waiting call or "
-                    + "repeating one step. Choose one.",
-                nameof(options)
-            );
-        if (options is { Again: true, Call: null, IdempotencyKey: not null })
-            throw new ArgumentException(
-                "An idempotency key does not apply to sending the latest failure again. Name the failed call instead, "
-                    + "which is sent again at most once.",
-                nameof(options)
-            );
         if (id.Node is not null)
             throw RetryRules.Reject(id, RetryRejection.NotRetryable, "it is an unnamed script, and has no calls");
         ProgramRecord record = await FindAsync(cancellationToken).ConfigureAwait(false);
@@ -275,26 +263,14 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         CallAdmission.ThrowIfSuspended(await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false));
         var retrier = new Retrier(context, node, store, cancellationToken);
         string retried = options.Call?.ToString() ?? $"the {(options.Waiting ? "waiting calls" : "failure")} of {id}";
-        if (!options.Again)
-        {
-            Task<RetryResult?> retrying = retrier.RetryAsync(record, options);
-            if (!options.DryRun)
-                retrying = context.Audit.RecordAsync(
-                    id.Tenant,
-                    $"retry {retried}{(options.RepeatStep ? " and repeat its step" : "")}",
-                    retrying
-                );
-            return (await retrying.ConfigureAwait(false))!;
-        }
-        RetryVerdict.Found failed = await retrier.FindAsync(record, options).ConfigureAwait(false);
-        RetryResult result = RetryRules.ResultOf(id, failed.Summary, record.Origin.Version);
-        if (options.DryRun)
-            return result;
-        Task<CallId> sending = SendAgainAsync(record, failed, store, cancellationToken);
-        return result with
-        {
-            Call = await context.Audit.RecordAsync(id.Tenant, $"send {retried} again", sending).ConfigureAwait(false),
-        };
+        Task<RetryResult?> retrying = retrier.RetryAsync(record, options);
+        if (!options.DryRun)
+            retrying = context.Audit.RecordAsync(
+                id.Tenant,
+                $"retry {retried}{(options.RepeatStep ? " and repeat its step" : "")}",
+                retrying
+            );
+        return (await retrying.ConfigureAwait(false))!;
     }
 
     public async Task RestoreAsync(RestorePoint point, CancellationToken cancellationToken = default)
@@ -379,18 +355,13 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             throw new ProgramRejectedException($"{id} is an unnamed script, and only services have open failures.");
         ProgramRecord record = await FindAsync(cancellationToken).ConfigureAwait(false);
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        // Only the failed run of an event outlives the end of its program.
-        if (
-            record.State.Status.IsFinal
-            && await store.Runs.FindOldestFailedAsync(record.Instance).ConfigureAwait(false) is null
-        )
+        if (record is { State.Status.IsFinal: true, OpenFailures: 0 })
             throw new ProgramRejectedException(
                 $"The program '{id}' has ended, so its status is final. Delete it if you no longer need it."
             );
-        if (record.OpenFailures > 0)
-            await store.DismissAsync(record).WaitAsync(cancellationToken).ConfigureAwait(false);
+        long dismissed = await store.DismissAsync(record.Instance).WaitAsync(cancellationToken).ConfigureAwait(false);
         node.Inbox.NudgeNotices(id.Tenant);
-        return record.OpenFailures;
+        return dismissed;
     }
 
     private async Task EndFaultAsync(bool skip, CancellationToken cancellationToken)
@@ -429,71 +400,6 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             );
         await store.SetPreferredNodeAsync(record.Instance, node).WaitAsync(cancellationToken).ConfigureAwait(false);
         await context.RequestAsync<IResponse>(id, new MoveTo(node), cancellationToken).ConfigureAwait(false);
-    }
-
-    /// <summary>Sends a failed call anew, and closes its failure.</summary>
-    private async Task<CallId> SendAgainAsync(
-        ProgramRecord record,
-        RetryVerdict.Found failed,
-        ProgramStore store,
-        CancellationToken cancellationToken
-    )
-    {
-        context.CheckSize("The arguments are", failed.Arguments.Length + (failed.Signature?.Length ?? 0));
-        string function = failed.IsSerial is null
-            ? failed.Summary.Function
-            : await FindHandlerAsync(failed, cancellationToken).ConfigureAwait(false);
-        var invoke = new Invoke(function, failed.Arguments, CallMode.Send)
-        {
-            IdempotencyKey = failed.IdempotencyKey,
-            Depth = failed.Depth,
-            Event = failed.IsSerial is { } isSerial
-                ? new EventMark(Position: 0, isSerial)
-                {
-                    Replaces = failed.Run,
-                    Signature = failed.Signature,
-                    PublishedAt = failed.PublishedAt,
-                }
-                : null,
-        };
-        var request = new PendingRequest(id, invoke);
-        IResponse response = await DeliverAsync(request, invoke.Arguments.Length, options: null, cancellationToken)
-            .ConfigureAwait(false);
-        response.ThrowIfFailed();
-        // The commit that accepts an event has closed its failure, so that no crash lets it be sent a third time.
-        if (invoke.Event is not null)
-            return request.CallId;
-        await store
-            .Runs.MarkRetriedAsync(record, failed.Run, ProgramRun.KeyOf(failed.IdempotencyKey))
-            .ConfigureAwait(false);
-        if (failed.Summary.IsUnobserved && record.OpenFailures > 0)
-        {
-            CatalogState upToIt = record.State with { UnobservedFailures = record.DismissedFailures + 1 };
-            await store.DismissAsync(record with { State = upToIt }).ConfigureAwait(false);
-        }
-        return request.CallId;
-    }
-
-    /// <summary>Returns the present name of a failed run's handler.</summary>
-    private async Task<string> FindHandlerAsync(RetryVerdict.Found failed, CancellationToken cancellationToken)
-    {
-        // Only the instance knows whether it takes the deployed version.
-        var upgrade = new PendingRequest(id, new Upgrade()) { Creation = null };
-        (await DeliverAsync(upgrade, 0, options: null, cancellationToken).ConfigureAwait(false)).ThrowIfFailed();
-        ProgramRecord record = await FindAsync(cancellationToken).ConfigureAwait(false);
-        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        Template template = await node
-            .Catalog.GetTemplateAsync(id.Tenant, record.Origin.Template.Hex)
-            .ConfigureAwait(false);
-        IReadOnlyList<RunCause> runs = await store.Runs.ListOfSameEventAsync(record, failed.Run).ConfigureAwait(false);
-        string function = failed.Summary.Function;
-        var schedules = await store.Schedules.ListAsync(id.Tenant, record.Origin.Deployment).ConfigureAwait(false);
-        return RedeliveryRules.FindSuccessor(function, template.ParsedHandlers, runs, schedules)
-            ?? throw RetryRules.Reject(
-                id,
-                RetryRejection.NotRetryable,
-                $"{function}() is no handler in version {template.Version}, and no single one has taken its place"
-            );
     }
 
     /// <summary>Terminates a program that cannot be activated.</summary>

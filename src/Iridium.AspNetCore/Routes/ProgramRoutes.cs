@@ -16,13 +16,11 @@ internal sealed record NodeRequest(string Node);
 internal sealed record RestoreRequest(string To);
 
 /// <param name="Call">The id of the failed call; null for the program's latest failure.</param>
-/// <param name="Again">Whether to send the same call anew, which repeats its effects, instead of resuming it.</param>
 /// <param name="DryRun">Whether to try it on a copy, and change nothing.</param>
 /// <param name="Waiting">Whether to move a call that still waits to the current version.</param>
 /// <param name="RepeatStep">Whether a step may be made anew although it has done something.</param>
 internal sealed record RetryRequest(
     string? Call = null,
-    bool Again = false,
     bool DryRun = false,
     bool Waiting = false,
     bool RepeatStep = false
@@ -139,7 +137,6 @@ internal static class ProgramRoutes
         var options = new RetryOptions
         {
             Call = call,
-            Again = body.Again,
             Waiting = body.Waiting,
             RepeatStep = body.RepeatStep,
             DryRun = body.DryRun,

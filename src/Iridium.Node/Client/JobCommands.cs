@@ -306,11 +306,6 @@ internal static class JobCommands
                 $"the rollout has left {ClientSession.Count(job.Failed, "tenant")} behind",
                 $"`iridium recipes behind {job.Deployment}` says why"
             );
-        if (job.Action == JobAction.Redeliver)
-            throw session.Stopped(
-                $"{ClientSession.Count(job.Failed, "event")} could not be sent again",
-                "`iridium runs --status failed` lists their programs, and `iridium retry PROGRAM --again` says why"
-            );
         bool isUpgrade = job.Action == JobAction.Upgrade;
         throw session.Stopped(
             isUpgrade

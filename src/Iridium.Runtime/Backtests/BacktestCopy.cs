@@ -72,8 +72,8 @@ internal sealed class BacktestCopy(BacktestCluster cluster, SubjectTrace subject
     public void Commit()
     {
         NoteOutput();
-        if (!IsPlain)
-            _program.Host.Events.CloseFailures(subject.History.ClosedFailures);
+        if (!IsPlain && _program.Execution.Failures.Count <= subject.History.ClosedFailures)
+            _program.Host.Events.CloseFailures();
         if (!_program.NeedsCommit && _uncommittedFailures.Count == 0)
             return;
         RuntimeCommit commit = _program.DiscardCommit();

@@ -32,8 +32,11 @@ internal sealed record BatchRequest(long Job, BatchOperation Operation) : IReque
     /// </summary>
     public ProgramStatus? Status { get; init; }
 
-    /// <summary>How many failures the batch has seen dismissed. An activation is not told of a dismissal.</summary>
-    public long DismissedFailures { get; init; }
+    /// <summary>
+    /// The program's count of failures when the batch found none of them open; otherwise null. An activation may not
+    /// have learned of their repair yet.
+    /// </summary>
+    public long? RepairedAt { get; init; }
 
     /// <summary>The line at which the program must wait; null for any.</summary>
     public SourceLocation? WaitingAt { get; init; }

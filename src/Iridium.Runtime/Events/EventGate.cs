@@ -13,7 +13,7 @@ namespace Iridium.Runtime.Events;
 /// <summary>Decides when an instance takes its next event, and when it has nothing left to do and ends.</summary>
 /// <remarks>
 /// An event that is turned away stays in the store, so a held instance has no queue that a retry would have to replay.
-/// The numbers here only rise. It therefore does not matter that a replay accepts a call earlier than the program did.
+/// Which failures are open is no part of the state: the store's runs say that, and a replay does not depend on it.
 /// </remarks>
 internal sealed class EventGate(
     ProgramContext context,
@@ -38,8 +38,13 @@ internal sealed class EventGate(
     private readonly bool _isOwn = EventNames.IsOwnName(context.Id.Name);
     private readonly EventState _state = restored ?? new EventState();
 
-    /// <summary>Whether a node says which failures are closed. A copy of the program never ends by itself.</summary>
+    /// <summary>Whether a node says which failures are open. A copy of the program never ends by itself.</summary>
     private bool _isInformed;
+
+    /// <summary>The open failures in the store, in the commit in flight, and since that commit.</summary>
+    private FailureState _stored = FailureState.None,
+        _unconfirmed = FailureState.None,
+        _uncommitted = FailureState.None;
 
     /// <summary>Whether an event has been turned away until the running code has ended its turn.</summary>
     private bool _isTurnAwaited;
@@ -99,22 +104,45 @@ internal sealed class EventGate(
         : _state.HasStarted ? 0
         : MaxUnusedMilliseconds;
 
-    private bool IsHeld => _state.Failure > _state.ClosedFailures;
+    private string? Holder => _stored.Holder ?? _unconfirmed.Holder ?? _uncommitted.Holder;
 
-    /// <summary>Notes that the failures up to a number have been dismissed or retried.</summary>
-    public void CloseFailures(long number)
+    private bool IsHeld => Holder is not null;
+
+    private bool HasOpenFailure => _stored.HasOpen || _unconfirmed.HasOpen || _uncommitted.HasOpen;
+
+    /// <summary>Notes what the runs in the store say, as of the latest commit that it has confirmed.</summary>
+    public void NoteFailures(FailureState stored)
     {
-        _isInformed = true;
-        Close(number);
+        if (_stored.Holder is not null && stored.Holder is null)
+        {
+            gate.WakeEvents();
+            // The failed event may be back in the inbox, so the timers must wait until that has been read again.
+            _next = _next is null ? null : new NextEvent(DateTimeOffset.UnixEpoch);
+        }
+        (_isInformed, _stored) = (true, stored);
         // The version that has brought the expiry has also begun to note the time.
         if (_state.ActiveAt == 0)
             _state.ActiveAt = clock.Now.ToUnixTimeMilliseconds();
     }
 
+    /// <summary>Notes a failure that no caller has seen.</summary>
+    /// <param name="holder">The serial handler that has failed; otherwise null.</param>
+    public void Fail(string? holder) => _uncommitted = new FailureState(HasOpen: true, holder ?? _uncommitted.Holder);
+
+    public void NoteCommitTaken() => (_unconfirmed, _uncommitted) = (_uncommitted, FailureState.None);
+
+    public void NoteCommitConfirmed() => _unconfirmed = FailureState.None;
+
+    /// <summary>Dismisses the failures of a program that has no store.</summary>
+    public void CloseFailures()
+    {
+        _uncommitted = FailureState.None;
+        NoteFailures(FailureState.None);
+    }
+
     /// <summary>Returns when an instance that stays idle expires; null if it does not.</summary>
-    /// <param name="failures">How many it has had.</param>
-    public DateTimeOffset? FindExpiry(long failures) =>
-        _isInformed && ExpireAfter > 0 && context.Template.Module is "" && failures <= _state.ClosedFailures
+    public DateTimeOffset? FindExpiry() =>
+        _isInformed && ExpireAfter > 0 && context.Template.Module is "" && !HasOpenFailure
             ? DateTimeOffset.FromUnixTimeMilliseconds(
                 Math.Clamp(_state.ActiveAt + ExpireAfter, 0, StoredEvent.MaxTime / 1000)
             )
@@ -139,10 +167,9 @@ internal sealed class EventGate(
         );
 
     /// <summary>Returns when an event's own instance ends, once it has no timer; null while it has work.</summary>
-    /// <param name="failures">How many it has had. That of a timer or a link must stay open to a retry.</param>
-    public DateTimeOffset? FindEnd(long failures)
+    public DateTimeOffset? FindEnd()
     {
-        bool hasCalls = inbox.Count + inbox.TaskCount > 0 || failures > _state.ClosedFailures;
+        bool hasCalls = inbox.Count + inbox.TaskCount > 0 || HasOpenFailure;
         return !IsFinished || (_state.KeptUntil > 0 && hasCalls)
             ? null
             : DateTimeOffset.FromUnixTimeMilliseconds(_state.KeptUntil);
@@ -184,8 +211,8 @@ internal sealed class EventGate(
     /// <param name="isBusy">Whether other code would run first, which could end the instance.</param>
     public IResponse? FindObstacle(Invoke call, Call? current, bool isBusy)
     {
-        if (IsHeld)
-            return new Busy($"{_state.Handler}() has failed; retry or dismiss that failure") { WakesEvents = true };
+        if (Holder is { } failed)
+            return new Busy($"{failed}() has failed; retry or dismiss that failure") { WakesEvents = true };
         EventMark mark = call.Event!;
         if (mark.Version > Math.Max(context.Template.Version, HeldVersion))
             return AwaitTurn($"it has yet to be upgraded to version {mark.Version}");
@@ -283,30 +310,22 @@ internal sealed class EventGate(
     }
 
     /// <summary>Adds what concerns events to a call that is about to be recorded.</summary>
-    /// <param name="failures">How many the program has had.</param>
-    public void Mark(Call call, Invoke invoke, long failures)
+    public static void Mark(Call call, Invoke invoke)
     {
         call.Depth = invoke.Depth;
         if (invoke.Event is not { } mark)
             return;
         call.Event = new EventCall
         {
-            IsSerial = mark.Position == 0 ? IsSerialNow(call.Function) ?? mark.IsSerial : mark.IsSerial,
+            IsSerial = mark.IsSerial,
             Refusal = mark.Refusal?.AsStored() ?? "",
             Signature = mark.Signature ?? "",
-            // A call that is sent again takes the place of the one that has failed. If that one was not serial, it is
-            // another's failure that holds the events.
-            ClosedFailures = mark is { Position: 0, IsSerial: true } ? failures : _state.ClosedFailures,
             PublishedAt = mark.PublishedAt.ToUnixTimeMilliseconds(),
         };
-        if (mark.Replaces is { } run)
-            gate.AcceptEvent(new(call.IdempotencyKey, IsNew: false) { Replaces = run, Handler = call.Function });
     }
 
     /// <summary>The depth of the handler that has started last.</summary>
     public int LatestDepth => _state.Depth;
-
-    public void Accept(Call call) => Close(call.Event?.ClosedFailures ?? 0);
 
     /// <summary>
     /// When the event was published, in Unix milliseconds, whose handler or a task that it has woken has had the latest
@@ -359,9 +378,6 @@ internal sealed class EventGate(
         return new Failed(FailureKind.MissingFunction, message, function);
     }
 
-    /// <summary>Notes that a serial handler has caused the program's failure of this number.</summary>
-    public void Fail(Call call, long number) => (_state.Handler, _state.Failure) = (call.Function, number);
-
     /// <summary>Notes that the program has run.</summary>
     /// <param name="at">Unix milliseconds. A replay knows the time of a call, even if that has read no clock.</param>
     public void NoteActivity(long at = 0) =>
@@ -391,10 +407,10 @@ internal sealed class EventGate(
             _state.SleptAfter = machine.HostCallsBefore;
     }
 
-    /// <summary>The instance starts again, and its predecessor's failure holds nothing.</summary>
+    /// <summary>Notes that the instance starts again.</summary>
     public void Restart()
     {
-        (_state.Failure, _state.HasStarted) = (0, false);
+        _state.HasStarted = false;
         _state.ClearSleptAfter();
         Settle();
     }
@@ -419,18 +435,6 @@ internal sealed class EventGate(
         mark is not null && mark.Version != context.Template.Version && mark.Handlers != context.Template.HandlersHash;
 
     private bool IsHandler(string function) => context.Template.ParsedHandlers.Any(one => one.Function == function);
-
-    /// <returns>Null if the function's decorators do not agree.</returns>
-    private bool? IsSerialNow(string function)
-    {
-        IEnumerable<bool> forms =
-            from one in context.Template.ParsedHandlers
-            where one.Function == function
-            select _isOwn || one.Kind == HandlerKind.Serial;
-        return forms.Distinct().ToArray() is [bool isSerial] ? isSerial : null;
-    }
-
-    private void Close(long failures) => _state.ClosedFailures = Math.Max(_state.ClosedFailures, failures);
 
     private static byte[] ArgumentsOf(StoredEvent stored, VerifiedImage? image)
     {
@@ -459,13 +463,14 @@ internal sealed class EventGate(
 /// <summary>An event that leaves the inbox with the commit that accepts it.</summary>
 /// <param name="Key">The idempotency key of its call, which is also the key of its row.</param>
 /// <param name="IsNew">False if the program has accepted it before. Otherwise the commit fails without the row.</param>
-internal sealed record AcceptedEvent(string Key, bool IsNew)
-{
-    /// <inheritdoc cref="EventMark.Replaces"/>
-    public long? Replaces { get; init; }
+internal sealed record AcceptedEvent(string Key, bool IsNew);
 
-    /// <summary>The handler of an event that is sent again, which may have been renamed; otherwise null.</summary>
-    public string? Handler { get; init; }
+/// <summary>What an instance must know of its failed runs.</summary>
+/// <param name="HasOpen">Whether it has any. It then does not end by itself, which would prevent a retry.</param>
+/// <param name="Holder">A serial handler whose failure holds its events and timers; otherwise null.</param>
+internal sealed record FailureState(bool HasOpen, string? Holder)
+{
+    public static FailureState None { get; } = new(HasOpen: false, Holder: null);
 }
 
 /// <summary>The first event that waits for an instance. No event that was published earlier does.</summary>

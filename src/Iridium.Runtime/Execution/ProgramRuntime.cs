@@ -191,7 +191,7 @@ internal sealed class ProgramRuntime
 
     /// <summary>When an event's own instance ends: its one-time timers have fired, and its links expired.</summary>
     private DateTimeOffset? EndOfEvent =>
-        Host.Events.FindEnd(Execution.Failures.Count) is { } end
+        Host.Events.FindEnd() is { } end
         && Execution.MayComplete
         && Host.Schedule.Timers.All(timer => timer.Recurrence is not null)
             ? (end > Now ? end : Now)
@@ -199,7 +199,7 @@ internal sealed class ProgramRuntime
 
     /// <summary>When an instance ends, if it stays without a call, a timer, a task and an open failure.</summary>
     private DateTimeOffset? Expiry =>
-        Host.Events.FindExpiry(Execution.Failures.Count) is { } expiry
+        Host.Events.FindExpiry() is { } expiry
         && Execution.MayComplete
         && IsIdle
         && Host.Schedule.TimerCount + Host.Operations.Count + Current.Loop.TaskCount == 0
@@ -817,7 +817,6 @@ internal sealed class ProgramRuntime
         {
             case { CallAccepted: { } call }:
                 Inbox.Accept(call);
-                Host.Events.Accept(call);
                 Deadlocks.Examine(call.Chain);
                 if (call.Due > 0)
                     Host.Schedule.AddDelayed(call);

@@ -1,6 +1,7 @@
 using Iridium.Palladium;
 using Iridium.Runtime.Execution;
 using Iridium.Runtime.Protocol;
+using Iridium.Runtime.Runs;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Values;
 
@@ -14,30 +15,26 @@ internal sealed class FailureLog(Journal log, ProgramOutput output, long count)
 
     public long Count { get; private set; } = count;
 
-    public void Report(
-        string function,
-        string type,
-        string message,
-        string traceback,
-        bool isUnobserved = false,
-        int depth = 0
-    )
+    /// <summary>The key of the run that a background task gets if it fails next.</summary>
+    public long NextTaskRun => ProgramRun.KeyOfTask(Count + 1);
+
+    public void Report(string function, string type, string message, string traceback, long? run = null, int depth = 0)
     {
         CallResult shortened = CallResult.Failed(FailureKind.Raised, message, type, traceback);
-        (_untaken ??= []).Add(new(++Count, shortened.ToFailure(log.Clock.Now, function), isUnobserved, depth));
+        (_untaken ??= []).Add(new(++Count, shortened.ToFailure(log.Clock.Now, function), run, depth));
     }
 
     /// <summary>Reports a failure that a replay would not repeat.</summary>
-    public void ReportUncounted(string function, CallResult result, int depth) =>
-        (_untaken ??= []).Add(new(Count: 0, result.ToFailure(log.Clock.Now, function), IsUnobserved: true, depth));
+    public void ReportUncounted(string function, CallResult result, long run, int depth) =>
+        (_untaken ??= []).Add(new(Count: 0, result.ToFailure(log.Clock.Now, function), run, depth));
 
     /// <summary>
     /// Reports the failure of a call or task that nobody waits for, and prints it to the program's standard error.
     /// </summary>
-    public void ReportUnobserved(string function, CallResult result, int depth)
+    public void ReportUnobserved(string function, CallResult result, long run, int depth)
     {
         string type = result.FailureKind == FailureKind.MissingFunction ? "AttributeError" : result.Type;
-        Report(function, type, result.Message, result.Traceback, isUnobserved: true, depth);
+        Report(function, type, result.Message, result.Traceback, run, depth);
         string text = result.Traceback.Length > 0 ? result.Traceback : $"{result.Message}\n";
         output.Printed.Add(new VmEffect.Print(text) { IsError = true });
         output.Flush(log.Clock.Now);
@@ -77,6 +74,6 @@ internal sealed class FailureLog(Journal log, ProgramOutput output, long count)
 }
 
 /// <param name="Count">The number of failures so far; 0 for one that is not counted.</param>
-/// <param name="IsUnobserved">Whether no caller was waiting, so that only an operator will learn of it.</param>
+/// <param name="Run">The key of its run if no caller was waiting, so that the failure is open; otherwise null.</param>
 /// <param name="Depth">How many events in a row have caused it.</param>
-internal sealed record ReportedFailure(long Count, ProgramFailure Failure, bool IsUnobserved, int Depth);
+internal sealed record ReportedFailure(long Count, ProgramFailure Failure, long? Run, int Depth);

@@ -15,7 +15,7 @@ public enum RunStatus
     /// <summary>Its function has raised an exception, or has exceeded a limit.</summary>
     Failed = 3,
 
-    /// <summary>It has not succeeded, and a later run takes its place.</summary>
+    /// <summary>It has not succeeded, and a retry or a redelivery has started a run in its place.</summary>
     Retried = 4,
 
     /// <summary>It has failed, and its failure was dismissed or its instance deleted.</summary>

@@ -229,9 +229,7 @@ internal sealed record Invoke(string Function, byte[] Arguments, CallMode Mode) 
     public LinkUse? Link { get; init; }
 }
 
-/// <param name="Position">
-/// The event's position in the inbox, and the call's arguments are that event. It is 0 if a failed call is sent again.
-/// </param>
+/// <param name="Position">The event's position in the inbox. The call's arguments are that event.</param>
 /// <param name="IsSerial">Whether the handler's next event waits for it, and all events wait after its failure.</param>
 internal sealed record EventMark(long Position, bool IsSerial)
 {
@@ -253,8 +251,8 @@ internal sealed record EventMark(long Position, bool IsSerial)
     /// <summary>The message with which the call fails instead of starting; otherwise null.</summary>
     public string? Refusal { get; init; }
 
-    /// <summary>The key of the failed run whose event is sent again past the inbox; otherwise null.</summary>
-    public long? Replaces { get; init; }
+    /// <summary>Whether it takes the place of an earlier run. Someone has asked for it, so it is no loop.</summary>
+    public bool IsRedelivered { get; init; }
 
     /// <summary>The signature of the stored event, once the arguments are the handler's; otherwise null.</summary>
     public string? Signature { get; init; }
@@ -278,10 +276,8 @@ internal sealed record LinkUse(long Instance, int Restarts, long ExpiresAt, Link
             : new Failed(FailureKind.Ended, "The link has expired, or its instance has ended.");
 }
 
-/// <summary>Tells a program that failures were dismissed or retried. The reply is <see cref="Done"/>.</summary>
-/// <param name="Instance">The id of the row that was read.</param>
-/// <param name="Dismissed">How many that row has counted.</param>
-internal sealed record FailuresClosed(long Instance, long Dismissed) : IRequest;
+/// <summary>Has a program's open failures read again. The reply is <see cref="Done"/>.</summary>
+internal sealed record FailuresClosed : IRequest;
 
 /// <summary>How to create a program that does not exist.</summary>
 /// <param name="Template">The hash of its template; null to use the deployment of its name.</param>

@@ -117,7 +117,6 @@ internal static class RestoreMerge
 
         Replace(past.Outgoing, present.Outgoing);
         KeepPresent(past, present);
-        KeepHold(past, present);
         SkipUsedNumbers(past, present);
         past.Causation.Kept.Clear();
         past.DelayedCalls = present.DelayedCalls;
@@ -197,17 +196,6 @@ internal static class RestoreMerge
                 returned.Call.Run = ProgramRun.KeyOf(0, present.Journal.SequenceNr, timer.Number, returned.Due);
             return returned;
         }
-    }
-
-    /// <summary>A restore neither opens nor closes a failure, so a serial handler's holds events as before.</summary>
-    private static void KeepHold(ProgramSnapshot past, ProgramSnapshot present)
-    {
-        if (present.Events is not { } events)
-            return;
-        past.Events ??= new EventState();
-        past.Events.Failure = events.Failure;
-        past.Events.Handler = events.Handler;
-        past.Events.ClosedFailures = events.ClosedFailures;
     }
 
     /// <summary>

@@ -216,7 +216,13 @@ internal sealed class HistoryRecording : IRequestTracker
     }
 
     public void TaskFailed(string function, CallResult result) =>
-        Items.Add(new RecordedItem.Ended(null, function, result, Present.Steps) { LastWait = LastWait });
+        Items.Add(
+            new RecordedItem.Ended(null, function, result, Present.Steps)
+            {
+                LastWait = LastWait,
+                Run = Present.Execution.Failures.NextTaskRun,
+            }
+        );
 
     private static bool IsInput(JournalRecord record) =>
         record

@@ -1,7 +1,6 @@
 using Iridium.Runtime.Deployments;
 using Iridium.Runtime.Execution;
 using Iridium.Runtime.Protocol;
-using Iridium.Runtime.Runs;
 using Iridium.Runtime.Workers;
 
 namespace Iridium.Runtime.Retries;
@@ -84,7 +83,7 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
         // A callee only records the key, because its caller has been searched for it.
         string? key = request.Order.Mode == RetryMode.Resume ? request.Order.IdempotencyKey : null;
         if (key is not null && FindRetry(segments, key) is { } done)
-            return new RetryVerdict.Repeated(new RetrySummary(done.Function, done.Call, done.Failure, false));
+            return new RetryVerdict.Repeated(new RetrySummary(done.Function, done.Call, done.Failure));
         if (request.Order.IsExcluded)
             return new RetryVerdict.Unmatched();
         int oldest = FindOldest(segments);
@@ -97,17 +96,9 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
             var recording = new HistoryRecording(segments[first..], copies, readOnly: request.ReadOnlyFunctions);
             if (Decide(context, recording, out bool hasFailure) is { } verdict)
                 return verdict;
-            if (first > oldest)
-            {
-                first = Math.Max(oldest, 2 * first - segments.Count);
-                continue;
-            }
-            // A restore leaves a run failed. To start it anew takes only its arguments, and no state from before.
-            bool followsRestore = oldest > 0 && Adjoins(segments[oldest - 1], segments[oldest]);
-            if (!followsRestore || hasFailure || request.Order is not { Mode: RetryMode.Again, Run: not null })
+            if (first == oldest)
                 throw NotFound(isWhole: segments[first].Snapshot is null, hasFailure);
-            segments = segments[..oldest];
-            (first, oldest) = (segments.Count - 1, FindOldest(segments));
+            first = Math.Max(oldest, 2 * first - segments.Count);
         }
     }
 
@@ -203,8 +194,6 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
     private RetryVerdict Build(ProgramContext context, HistoryRecording recording, FailedAttempt attempt)
     {
         var builder = new RetryBuilder(request, context, recording, attempt, copies);
-        if (request.Order.Mode == RetryMode.Again)
-            return builder.Describe();
         UpgradeOffer? target = request.Target is null ? null : images.Load(request.Target);
         if (attempt.IsWaiting && request.Order.IsOfBatch && !(recording.VersionOf(attempt) < target?.Version))
             throw new RetryRefusal(RetryRejection.NoFailure, "it waits on the current version already");
@@ -244,23 +233,16 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
             return outcomes.LastOrDefault(ended => ended.Call is { Sender: not 0 } call && call.Key == key);
         }
         if (request.Order.Run is { } run)
-            return outcomes.LastOrDefault(ended => ended.Call is { } call && ProgramRun.KeyOf(call) == run);
-        // An open failure can be older than this recording, and a call that someone has cancelled must not stand in.
-        bool mayBeCancelled = !request.Order.IsOfBatch && !request.PrefersUnobserved;
-        RecordedItem.Ended? unobserved = outcomes.LastOrDefault(ended => ended.IsFailure && ended.IsUnobserved);
-        if (request.PrefersUnobserved && unobserved is not null)
-            return unobserved;
+            return outcomes.LastOrDefault(ended => ended.Run == run);
         return outcomes.LastOrDefault(ended =>
-            ended.IsFailure || (ended is { IsCancelled: true, Call: not null } && mayBeCancelled)
+            ended.IsFailure || (ended is { IsCancelled: true, Call: not null } && !request.Order.IsOfBatch)
         );
     }
 
-    /// <summary>
-    /// A program that has received the failure must be rewound too, unless the call is only sent again.
-    /// </summary>
-    private RetryVerdict.HasCaller? FindCaller(RecordedItem.Ended failure)
+    /// <summary>A program that has received the failure must be rewound too.</summary>
+    private static RetryVerdict.HasCaller? FindCaller(RecordedItem.Ended failure)
     {
-        if (request.Order.Mode == RetryMode.Again || failure.IsUnobserved || failure.Call!.Cause.IsEmpty)
+        if (failure.IsUnobserved || failure.Call!.Cause.IsEmpty)
             return null;
         Call call = failure.Call;
         string? caller = call.Caller.Length > 0 ? call.Caller : call.Chain.LastOrDefault();

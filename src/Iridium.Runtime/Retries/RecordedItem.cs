@@ -52,19 +52,16 @@ internal abstract record RecordedItem
         public bool IsCancelled => Result.Failure != 0 && !IsFailure;
 
         /// <summary>Whether no caller was waiting for it, so that a failure makes the program failed.</summary>
-        public bool IsUnobserved =>
-            Call is null or { CallMode: not CallMode.Call } or { IsRetained: true, IdempotencyKey: "" };
+        public bool IsUnobserved => Call is null or { IsUnobserved: true };
+
+        /// <summary>The <see cref="ProgramRun.Key"/> of its run.</summary>
+        public long Run { get; init; } = Call is null ? 0 : ProgramRun.KeyOf(Call);
 
         /// <summary>Whether someone outside the program can have its result.</summary>
         public bool IsDelivered => Call is { Sender: not 0 } and ({ IsRetained: true } or { CallMode: CallMode.Call });
 
         /// <summary>The <see cref="CallKey"/> under which its result can be had; otherwise empty.</summary>
         public string Key => IsDelivered ? Call!.Key.ToString() : "";
-
-        /// <summary>The idempotency key under which a failed call is sent again.</summary>
-        /// <remarks>An event's run outlives its instance, and a successor counts its steps from the start.</remarks>
-        public string AgainKey =>
-            Call?.Event is null ? $"again-{Steps}" : $"again-{Steps}-{ProgramRun.KeyOf(Call.IdempotencyKey):x}";
 
         public string Summary => Result.Message.Split('\n')[0];
 

@@ -37,32 +37,6 @@ internal sealed class RetryBuilder(
 
     public static string Shorten(string text) => Excerpt.Within(text, RetrySummary.MaxText).AsStored();
 
-    /// <summary>Describes the failed call, so that it can be sent again.</summary>
-    public RetryVerdict.Found Describe()
-    {
-        if (Failure.Call is null)
-            throw new RetryRefusal(RetryRejection.NotRetryable, "a background task has failed, and not a call");
-        bool wasSent = attempt.Items.Exists(item =>
-            item is RecordedItem.Input { Record.CallAccepted: { } call } && call.IdempotencyKey == Failure.AgainKey
-        );
-        if (wasSent)
-            throw new RetryRefusal(RetryRejection.NoFailure, "the call has been sent again already");
-        ProgramRuntime past = CopyRunner.Open(context, recording.Rewind(attempt.Start).State);
-        Call failed = attempt.Start.Call;
-        return new RetryVerdict.Found(
-            Summarize(past, attempt.Steps),
-            failed.Arguments.ToByteArray(),
-            Failure.AgainKey,
-            failed.Event?.IsSerial,
-            failed.Depth,
-            ProgramRun.KeyOf(failed)
-        )
-        {
-            Signature = failed.Event?.Signature,
-            PublishedAt = DateTimeOffset.FromUnixTimeMilliseconds(failed.Event?.PublishedAt ?? 0),
-        };
-    }
-
     /// <summary>Returns the attempt with the steps that the retry is to make again.</summary>
     /// <remarks>
     /// An exception does not prove which step has failed. Code can raise another in place of a step's, and a timeout
@@ -229,18 +203,19 @@ internal sealed class RetryBuilder(
     private IEnumerable<ProgramRun> DescribeRuns(RetryReplay replay)
     {
         ProgramRun run = RunOf(attempt.Start.Call);
-        if (Failure.Call is not null && !attempt.IsWaiting)
-        {
+        if (!attempt.IsWaiting)
             yield return run with
             {
+                Key = Failure.Run,
                 Status = RunStatus.Retried,
             };
+        // A background task has no run until it fails again.
+        if (!attempt.IsWaiting && Failure.Call is not null)
             yield return run;
-        }
         if (replay.Result is { } own)
-            yield return RunLog.End(Present, run, own);
+            yield return RunLog.End(Present, run, attempt.Start.Call, own);
         foreach ((Call call, CallResult result) in replay.NewResults)
-            yield return RunLog.End(Present, RunOf(call), result);
+            yield return RunLog.End(Present, RunOf(call), call, result);
 
         ProgramRun RunOf(Call call) =>
             RunLog.Describe(Present, call, Present.Output.End) with
@@ -430,8 +405,7 @@ internal sealed class RetryBuilder(
             let was = before.GetValueOrDefault(now.Name)
             where was is not null && (was.Value, was.Count) != (now.Value, now.Count)
             select $"{now.Name}: {was.Value} -> {now.Value}";
-        bool isOpen = Failure is { IsFailure: true, IsUnobserved: true };
-        return new RetrySummary(Shorten(Failure.Function), Failure.Key, Shorten(Failure.Summary), isOpen)
+        return new RetrySummary(Shorten(Failure.Function), Failure.Key, Shorten(Failure.Summary))
         {
             Effects = Lines(
                 steps.Where(step => !step.HadNoEffect && !step.Request.IsCancellation).Select(step => step.Text)

@@ -19,9 +19,6 @@ internal sealed record TryRetry(RecordedHistory History, OfferedVersion? Target,
     /// <summary>The qualified names of the host functions that only read.</summary>
     public ImmutableArray<string> ReadOnlyFunctions { get; init; } = [];
 
-    /// <summary>Whether the latest failure is the latest of those that no caller has seen.</summary>
-    public bool PrefersUnobserved { get; init; }
-
     /// <summary>The results that the callees of failed steps have had since, by the numbers of those calls.</summary>
     public ImmutableArray<(long Message, CallResult Result)> CalleeResults { get; init; } = [];
 
@@ -33,7 +30,7 @@ internal sealed record TryRetry(RecordedHistory History, OfferedVersion? Target,
 /// <param name="Call">Its <see cref="Protocol.CallKey"/>; null for the latest failure.</param>
 internal sealed record RetryOrder(RetryMode Mode, string? Call = null)
 {
-    /// <summary>The <see cref="ProgramRun.Key"/> of the run to retry, which can also be a timer's.</summary>
+    /// <summary>The <see cref="ProgramRun.Key"/> of the run to retry, also if it is a timer's or a task's.</summary>
     public long? Run { get; init; }
 
     /// <summary>Whether a call that still waits is wanted, and not one that has failed.</summary>
@@ -69,15 +66,11 @@ internal enum RetryMode
 
     /// <summary>Only finds what a call of another program has done, so that its caller can make it anew.</summary>
     Examine,
-
-    /// <summary>Only finds the failed call, so that it can be sent again.</summary>
-    Again,
 }
 
 /// <summary>Describes a retry for people. No text is longer than <see cref="MaxText"/>.</summary>
 /// <param name="Call">The <see cref="Protocol.CallKey"/> under which a result can be had; otherwise empty.</param>
-/// <param name="IsUnobserved">Whether the failure is one of those that make its program failed.</param>
-internal sealed record RetrySummary(string Function, string Call, string Failure, bool IsUnobserved)
+internal sealed record RetrySummary(string Function, string Call, string Failure)
 {
     /// <summary>With <see cref="MaxLines"/>, this bounds what the node accepts from a worker.</summary>
     public const int MaxText = 1000;
@@ -150,25 +143,6 @@ internal abstract record RetryVerdict : WorkerResponse
 
         /// <summary>Null unless the program only goes on waiting, and so need not be activated.</summary>
         public RestingProgram? Resting { get; init; }
-    }
-
-    /// <summary>The answer to <see cref="RetryMode.Again"/>.</summary>
-    /// <param name="IsSerial">As in its <see cref="Protocol.EventMark"/>; null if it has none.</param>
-    /// <param name="Run">The <see cref="ProgramRun.Key"/> of the failed call.</param>
-    public sealed record Found(
-        RetrySummary Summary,
-        byte[] Arguments,
-        string IdempotencyKey,
-        bool? IsSerial,
-        int Depth,
-        long Run
-    ) : RetryVerdict
-    {
-        /// <inheritdoc cref="Protocol.EventMark.Signature"/>
-        public string? Signature { get; init; }
-
-        /// <inheritdoc cref="Protocol.EventMark.PublishedAt"/>
-        public DateTimeOffset PublishedAt { get; init; }
     }
 
     /// <summary>A retry with the same idempotency key has been committed.</summary>

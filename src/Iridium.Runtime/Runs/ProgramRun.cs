@@ -48,6 +48,14 @@ internal sealed record ProgramRun(long Key, RunCause Cause, DateTimeOffset Start
     /// <summary>Whether its program has begun to run its function, so that it has steps.</summary>
     public bool HasStarted => DueAt is null && Target is null && Cause is not { Trigger: "Event", Call: "" };
 
+    /// <summary>Whether it has failed, and its caller has received the exception. It then needs no repair.</summary>
+    public bool IsObserved { get; init; }
+
+    /// <summary>Whether it is a serial handler's, and has failed. Its instance's events and timers then wait.</summary>
+    public bool HoldsEvents { get; init; }
+
+    public bool IsOpenFailure => Status == RunStatus.Failed && !IsObserved;
+
     /// <summary>Returns the key of an event's run, which the store needs before the handler starts.</summary>
     public static long KeyOf(string idempotencyKey) =>
         (long)XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(idempotencyKey)) | long.MinValue;
@@ -60,6 +68,10 @@ internal sealed record ProgramRun(long Key, RunCause Cause, DateTimeOffset Start
     /// <summary>Returns the key of a call from its sender and number, or of an occurrence of a timer.</summary>
     public static long KeyOf(long sender = 0, long number = 0, long timer = 0, long due = 0) =>
         (long)XxHash3.HashToUInt64(MemoryMarshal.AsBytes([sender, number, timer, due])) | long.MinValue;
+
+    /// <summary>Returns the key of a background task's run, which exists only if the task has failed.</summary>
+    /// <param name="failures">How many the program has had with that one. A replay counts the same.</param>
+    public static long KeyOfTask(long failures) => KeyOf($"\0task {failures}");
 
     /// <summary>Returns the <see cref="TimelineEntry.Call"/> of a run and of its steps.</summary>
     public static string CallOf(long key) => $"{key:x}";

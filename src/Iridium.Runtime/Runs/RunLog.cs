@@ -91,13 +91,17 @@ internal sealed class RunLog(ProgramRuntime runtime)
     public static Value EventOf(Call call) =>
         CallPreview.PositionalOf(CallPreview.Read(call.Arguments.Memory).Ref).FirstOrDefault();
 
-    public static ProgramRun End(ProgramRuntime program, ProgramRun run, CallResult result) =>
-        run with
+    public static ProgramRun End(ProgramRuntime program, ProgramRun run, Call call, CallResult result)
+    {
+        RunStatus status =
+            result.Failure == 0 ? RunStatus.Succeeded
+            : result.Type == CallResult.Cancelled ? RunStatus.Cancelled
+            : RunStatus.Failed;
+        return run with
         {
-            Status =
-                result.Failure == 0 ? RunStatus.Succeeded
-                : result.Type == CallResult.Cancelled ? RunStatus.Cancelled
-                : RunStatus.Failed,
+            Status = status,
+            IsObserved = status == RunStatus.Failed && !call.IsUnobserved,
+            HoldsEvents = status == RunStatus.Failed && call.Event is { IsSerial: true },
             EndedAt = program.Now > run.StartedAt ? program.Now : run.StartedAt,
             OutputEnd = program.Output.PrintedEnd,
             Outcome =
@@ -106,6 +110,18 @@ internal sealed class RunLog(ProgramRuntime runtime)
                 : program.Current.Preview.Value(result.Value.Memory),
             Traceback = Excerpt.Of(result.Traceback, MaxTraceback),
             Call = result.Failure == 0 ? null : run.Call,
+        };
+    }
+
+    /// <summary>Returns the run of a background task that has failed.</summary>
+    public static ProgramRun OfTask(long key, ProgramFailure failure) =>
+        new(key, new RunCause { Trigger = "Task", Function = Excerpt.Of(failure.Function) }, failure.Time, 0)
+        {
+            Status = RunStatus.Failed,
+            EndedAt = failure.Time,
+            OutputEnd = 0,
+            Outcome = Excerpt.Of(failure.Message, MaxMessage),
+            Traceback = Excerpt.Of(failure.Traceback, MaxTraceback),
         };
 
     public void Start(Call call)
@@ -124,7 +140,7 @@ internal sealed class RunLog(ProgramRuntime runtime)
     {
         _unlisted.Remove(ProgramRun.KeyOf(call), out Call? whole);
         if (Report(whole ?? call, hasFailed: result.Failure != 0) is { } run)
-            _changed[run.Key] = End(runtime, run, result);
+            _changed[run.Key] = End(runtime, run, call, result);
         _started.Remove(ProgramRun.KeyOf(call));
         if (_running is not null && ProgramRun.KeyOf(_running) == ProgramRun.KeyOf(call))
             _running = null;

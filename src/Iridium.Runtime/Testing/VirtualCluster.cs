@@ -132,7 +132,7 @@ internal class VirtualCluster(
     public void DismissFailures()
     {
         foreach (ProgramRuntime program in _programs.Values)
-            program.Host.Events.CloseFailures(program.Execution.Failures.Count);
+            program.Host.Events.CloseFailures();
         _awake.UnionWith(_programs.Keys);
         _health.Close(deployment: null);
         RunAt(Now);
@@ -434,7 +434,7 @@ internal class VirtualCluster(
     {
         ProgramRuntime program = Instantiate(name, module);
         program.Activate(Now);
-        program.Host.Events.CloseFailures(0);
+        program.Host.Events.CloseFailures();
         _senders[program] = ++_latestSender;
         return _programs[name] = program;
     }
@@ -625,7 +625,7 @@ internal class VirtualCluster(
                 nameof(Limits.Fuel),
                 $"The programs of the test were ended after {limits.Fuel} instructions: see Limits.Fuel."
             );
-        foreach (ReportedFailure reported in program.Execution.Failures.Take().Where(one => one.IsUnobserved))
+        foreach (ReportedFailure reported in program.Execution.Failures.Take().Where(one => one.Run is not null))
         {
             NoteFailure(name, reported.Failure);
             _health.Open(name, reported);

@@ -98,7 +98,10 @@ internal sealed class HostedProgram
         _newOffer = step.Offer ?? _newOffer;
         _inputs.AddRange(step.Inputs);
         if (step.IsCommitted)
+        {
             _runtime.Committed();
+            _runtime.Host.Events.NoteCommitConfirmed();
+        }
         if (!_runtime.IsLive)
         {
             Replay(step);
@@ -173,7 +176,7 @@ internal sealed class HostedProgram
             _runtime.Execution.SetLimits(limits);
         _newOffer = null;
         _newLimits = null;
-        _runtime.Host.Events.CloseFailures(step.ClosedFailures);
+        _runtime.Host.Events.NoteFailures(step.Failures);
         _runtime.Host.Events.HeldVersion = step.HeldVersion;
         _runtime.Host.Events.IsOfferedEvents = step.IsOfferedEvents;
     }
@@ -235,7 +238,7 @@ internal sealed class HostedProgram
             case var _ when delivery.IsOutdated && _runtime.Requests.WouldTakeEffect(request, delivery.Stored):
                 _runtime.Respond(delivery, new Outdated());
                 break;
-            case Invoke { Event: { Position: not 0 } mark } call:
+            case Invoke { Event: { } mark } call:
                 _runtime.Host.Events.Expect(new NextEvent(mark.PublishedAt, call.Function, call.IdempotencyKey!, mark));
                 FireTimers(step);
                 _runtime.Requests.HandleEvent(delivery, now, catchUp: () => CatchUp(step));
@@ -396,6 +399,7 @@ internal sealed class HostedProgram
             _ => IsSnapshotDue(now),
         };
         RuntimeCommit commit = _runtime.TakeCommit(withSnapshot);
+        _runtime.Host.Events.NoteCommitTaken();
         _snapshotAt = commit.Snapshot is null ? _snapshotAt : now;
         if (commit.Snapshot is not null)
             _snapshots.Snapshot(fuel, commit.Snapshot.Length, now);
@@ -420,9 +424,7 @@ internal sealed class HostedProgram
     private void NoteChanges()
     {
         foreach (ReportedFailure reported in _runtime.Execution.Failures.Take())
-            _observer.Note(
-                new StepNotice.Failed(reported.Count, reported.Failure, reported.IsUnobserved, reported.Depth)
-            );
+            _observer.Note(new StepNotice.Failed(reported.Count, reported.Failure, reported.Run, reported.Depth));
         // Tasks change only while the program runs, or when it ends.
         if (_runtime.Execution.Fuel == _tasksDescribedAt && !_runtime.Execution.HasEnded)
             return;

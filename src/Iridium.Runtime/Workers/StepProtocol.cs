@@ -34,8 +34,8 @@ internal sealed record Step(long Program, DateTimeOffset Now) : WorkerRequest
     /// <inheritdoc cref="Journal.LatestDeletion"/>
     public long? LatestDeletion { get; init; }
 
-    /// <summary>The number of failures that the program has had, if none of them is open; otherwise 0.</summary>
-    public long ClosedFailures { get; init; }
+    /// <summary>What the program's runs said when its latest commit was confirmed.</summary>
+    public FailureState Failures { get; init; } = FailureState.None;
 
     /// <inheritdoc cref="EventGate.HeldVersion"/>
     public int HeldVersion { get; init; }
@@ -276,8 +276,8 @@ internal abstract record StepNotice
 
     /// <summary>A call or run has failed while no caller was waiting, or has exceeded a limit.</summary>
     /// <param name="Count">How many have, including this one.</param>
-    /// <param name="IsUnobserved">Whether no caller was waiting.</param>
-    public sealed record Failed(long Count, ProgramFailure Failure, bool IsUnobserved = false, int Depth = 0)
+    /// <param name="Run">See <see cref="Failures.ReportedFailure.Run"/>.</param>
+    public sealed record Failed(long Count, ProgramFailure Failure, long? Run = null, int Depth = 0)
         : OfFailure(Failure);
 
     /// <summary>A call has raised an exception, which its caller receives.</summary>

@@ -140,8 +140,7 @@ public sealed class EventReleaseTests : IAsyncLifetime
             new Cents("a", 5000, State.Open),
             "data.amount must be Decimal, not int"
         );
-        await failed.RetryAsync(new() { Again = true });
-        await TestNode.Until(failed, one => one is { Failures: 2, OpenFailures: 1 });
+        await TestNode.Until(failed, one => one is { Failures: 1, OpenFailures: 1 });
         var rejected = await Assert.ThrowsAsync<DeploymentRejectedException>(() => DeployAsync("old", Old));
         Assert.Contains("from Decimal to int", rejected.Message);
 

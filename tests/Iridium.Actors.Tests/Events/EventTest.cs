@@ -138,6 +138,12 @@ public abstract class EventTest : IAsyncLifetime
     private protected Task RunsAsync(RunStatus status, int count) =>
         Until(async () => await Client.ListRunsAsync(new() { Status = status }).CountAsync() == count);
 
+    /// <summary>Redelivers the events of the failed runs of <c>app</c>.</summary>
+    private protected Task StartAnewAsync() =>
+        Client
+            .GetDeploymentHandle("app")
+            .StartRedeliveryAsync(new() { Since = DateTimeOffset.UnixEpoch, Again = true });
+
     /// <summary>Expects the next notes, and forgets them.</summary>
     private protected async Task NotesAsync(params string[] expected)
     {

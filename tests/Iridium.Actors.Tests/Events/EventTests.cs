@@ -102,7 +102,7 @@ public sealed class EventTests : EventTest
         ProgramHandle held = Client.GetProgram("app", "a");
         await DeployAsync("app", Sync);
         await PublishAsync("sync", "bad", "a");
-        await Until(() => Database.Scalar("SELECT COALESCE(SUM(unobserved_failures), 0) FROM iridium_program") == 1);
+        await RunsAsync(RunStatus.Failed, 1);
         await PublishAsync("open", null, "a");
         await PublishAsync("sync", "next", "a");
         await PublishAsync("sync", "other", "b");
@@ -119,7 +119,8 @@ public sealed class EventTests : EventTest
             {
                 "dismiss" => held.DismissFailuresAsync(),
                 "terminate" => held.TerminateAsync(),
-                _ => held.RetryAsync(new RetryOptions { Again = remedy == "again" }),
+                "again" => StartAnewAsync(),
+                _ => held.RetryAsync(),
             }
         );
 
@@ -135,7 +136,7 @@ public sealed class EventTests : EventTest
         const string Source = "@on('job')\ndef work(event): note(f'{1 // 0}')";
         await DeployAsync("app", Source);
         await PublishAsync("job");
-        await Until(() => Database.Scalar("SELECT COALESCE(SUM(unobserved_failures), 0) FROM iridium_program") == 1);
+        await RunsAsync(RunStatus.Failed, 1);
         ProgramHandle own = Client.GetProgram((await Client.ListProgramsAsync().SingleAsync()).Id);
         Assert.Equal(1, Alive());
 
@@ -201,7 +202,7 @@ public sealed class EventTests : EventTest
         await DeployAsync("app", Sync);
         string[] subjects = ["a", "b", "c"];
         await Task.WhenAll(subjects.Select(subject => PublishAsync("sync", "bad", subject)));
-        await Until(() => Database.Scalar("SELECT COALESCE(SUM(unobserved_failures), 0) FROM iridium_program") == 3);
+        await RunsAsync(RunStatus.Failed, 3);
         await Task.WhenAll(
             subjects.SelectMany(one => Enumerable.Range(0, 9).Select(n => PublishAsync("sync", n, one)))
         );
@@ -353,7 +354,7 @@ public sealed class EventTests : EventTest
         ProgramHandle program = await DeployAsync("app", $"@on('ping', per='subject')\n{handler}");
 
         await PublishAsync("ping");
-        await Until(() => Database.Scalar("SELECT COALESCE(SUM(unobserved_failures), 0) FROM iridium_program") == 1);
+        await RunsAsync(RunStatus.Failed, 1);
 
         Assert.Equal(20, Notes.Count);
         Assert.Matches(
@@ -373,7 +374,7 @@ public sealed class EventTests : EventTest
         await ReasonAsync("sync() has failed");
         Assert.Empty(Notes);
 
-        await (again ? held.RetryAsync(new RetryOptions { Again = true }) : (Task)held.DismissFailuresAsync());
+        await (again ? StartAnewAsync() : held.DismissFailuresAsync());
 
         await NotesAsync(then.Split(','));
     }
@@ -394,7 +395,7 @@ public sealed class EventTests : EventTest
         await DeployAsync("app", "@on('ping', per='subject')\ndef ping(event): note('x'); send(instance('plain').hop)");
 
         await PublishAsync("ping");
-        await Until(() => Database.Scalar("SELECT COALESCE(SUM(unobserved_failures), 0) FROM iridium_program") == 1);
+        await RunsAsync(RunStatus.Failed, 1);
 
         Assert.Equal(20, Notes.Count);
     }

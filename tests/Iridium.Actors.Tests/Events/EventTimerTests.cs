@@ -130,13 +130,11 @@ public sealed class EventTimerTests : EventTest
         await NotesAsync("thanks");
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_failed_event_that_starts_anew_still_precedes_the_timers_that_it_has_held(bool isRedelivered)
+    [Fact]
+    public async Task A_failed_event_that_starts_anew_still_precedes_the_timers_that_it_has_held()
     {
         FakeTimeProvider time = await RestartWithClockAsync();
-        ProgramHandle app = await DeployAsync("app", Invoice("1 / 0"));
+        await DeployAsync("app", Invoice("1 / 0"));
         await PublishAsync("set");
         await PublishAsync("pay");
         await RunsAsync(RunStatus.Failed, 1);
@@ -144,11 +142,7 @@ public sealed class EventTimerTests : EventTest
         Released.SetResult();
         time.Advance(TimeSpan.FromHours(2));
 
-        var failed = new RedeliveryOptions { Since = DateTimeOffset.UnixEpoch, Again = true };
-        if (isRedelivered)
-            await Client.GetDeploymentHandle("app").StartRedeliveryAsync(failed);
-        else
-            await app.RetryAsync(new() { Again = true });
+        await StartAnewAsync();
 
         await NotesAsync("thanks");
     }

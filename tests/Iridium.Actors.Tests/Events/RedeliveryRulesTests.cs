@@ -11,7 +11,9 @@ public sealed class RedeliveryRulesTests
     [InlineData("a+Succeeded", "a added", true, "")]
     [InlineData("a+Succeeded", "renamed", true, "")]
     [InlineData("a-Queued", "a", true, "")]
-    [InlineData("a+Cancelled", "a", true, "")]
+    [InlineData("a+Cancelled", "a", false, "")]
+    [InlineData("a+Cancelled", "a", true, "a")]
+    [InlineData("a+Succeeded a+Failed", "a", true, "a")]
     [InlineData("a+Dismissed", "a", true, "")]
     [InlineData("a-Cancelled", "added a", false, "a")]
     [InlineData("a-Cancelled", "renamed", false, "renamed")]
@@ -31,8 +33,9 @@ public sealed class RedeliveryRulesTests
     {
         EventRoute[] wanted = [.. handlers.Split(' ').Select(name => new EventRoute("app/s", name, false, ""))];
         PastRun[] runs = [.. history.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(Parse)];
+        var scope = new RedeliveryScope("acme", "app", Since: null, "s", LastEvent: 1, again ? runs.Length : 0);
 
-        Redelivery[] deliveries = RedeliveryRules.Choose(wanted, runs, again ? runs.Length : 0);
+        Redelivery[] deliveries = RedeliveryRules.Choose(wanted, runs, scope);
 
         Assert.Equal(chosen, string.Join(' ', deliveries.Select(one => one.Route.Function)));
 

@@ -1,5 +1,7 @@
+using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Features.Deployments;
 using Iridium.Actors.Tests.Archives;
+using Iridium.Runtime.Runs;
 using static Iridium.Tests.TestNode;
 
 namespace Iridium.Actors.Tests.Events;
@@ -64,10 +66,9 @@ public sealed class RedeliveryTests : EventTest
 
         await RunsAsync(RunStatus.Succeeded, 3);
         Assert.Equal("123", form is "" ? string.Concat(Notes.Order()) : string.Concat(Notes));
-        Assert.Equal(0, Database.Count("iridium_program WHERE unobserved_failures > dismissed_failures"));
         Assert.Equal(0, await RedeliverAsync(All with { Again = true }));
         if (form is not "")
-            await Assert.ThrowsAsync<RetryRejectedException>(SendAgainAsync);
+            await Assert.ThrowsAsync<RetryRejectedException>(() => Client.GetProgram("app", "a").RetryAsync());
         await Host.AssertIntactAsync();
     }
 
@@ -111,43 +112,86 @@ public sealed class RedeliveryTests : EventTest
     }
 
     [Fact]
-    public async Task The_failed_events_of_a_program_are_sent_again_from_the_oldest()
+    public async Task A_failed_serial_event_precedes_those_that_it_holds_without_its_journal()
     {
-        await DeployAsync("app", Handler("copy", PerSubject, "1 / 0"));
+        await StartNodeAsync();
+        await DeployAsync("app", Handler("copy", Serial, "1 / 0"));
         await PublishAllAsync("1", "2", "3");
-        await RunsAsync(RunStatus.Failed, 3);
-        await DeployAsync("app", Handler("copy", PerSubject));
+        await ReasonAsync("copy() has failed");
+        await DeployAsync("app", Handler("copy", Serial));
+        await Client.GetProgram("app", "a").RestoreAsync(RestorePoint.AtEntry(Database.Count("iridium_journal")));
+        await Assert.ThrowsAsync<RetryRejectedException>(() => Client.GetProgram("app", "a").RetryAsync());
+        await DeployAsync("app", Handler("copy", Serial) + "VERSION = 3\n");
 
-        for (int count = 0; count < 3; count++)
-            await SendAgainAsync();
+        Assert.Equal(1, await RedeliverAsync(All with { Again = true }));
 
         await NotesAsync("1", "2", "3");
-        await Assert.ThrowsAsync<RetryRejectedException>(SendAgainAsync);
-        Assert.Equal(0, await RedeliverAsync(All with { Again = true }));
     }
 
     [Fact]
-    public async Task An_event_that_is_sent_again_finds_its_renamed_handler()
+    public async Task An_event_is_selected_by_its_id_and_repeated_only_once_no_handler_needs_a_repair()
+    {
+        string other = Handler("other", PerSubject, "note('other')");
+        await DeployAsync("app", other + Handler("copy", PerSubject, "1 / 0"));
+        await PublishAllAsync("1", "2");
+        await RunsAsync(RunStatus.Failed, 2);
+        await NotesAsync("other", "other");
+        await DeployAsync("app", other + Handler("copy", PerSubject));
+        var first = new RedeliveryOptions { Event = (await Client.ListEventsAsync().FirstAsync()).Id };
+
+        Assert.Equal(0, await RedeliverAsync(first));
+        Assert.Equal(1, await RedeliverAsync(first with { Again = true }));
+        await RunsAsync(RunStatus.Succeeded, 3);
+        await NotesAsync("1");
+        Assert.Equal(1, await RedeliverAsync(first with { Again = true }));
+
+        await NotesAsync("other", "1");
+        await RunsAsync(RunStatus.Succeeded, 5);
+        Assert.Equal(1, (await Client.GetProgram("app", "a").DescribeAsync()).OpenFailures);
+    }
+
+    [Fact]
+    public async Task A_run_that_was_cancelled_after_its_start_starts_anew_on_request()
+    {
+        await DeployAsync("app", Sync);
+        await PublishAllAsync("slow");
+        await NotesAsync("begin slow");
+        await RunsAsync(RunStatus.Waiting, 1);
+        await Client.GetProgram("app", "a").TerminateAsync();
+
+        Assert.Equal(1, await RedeliverAsync(All with { Again = true }));
+
+        await NotesAsync("begin slow");
+        await RunsAsync(RunStatus.Retried, 1);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_retry_loses_to_a_repair_that_has_closed_its_run(bool isDismissed)
     {
         await DeployAsync("app", Handler("copy", PerSubject, "1 / 0"));
         await PublishAllAsync("1");
         await RunsAsync(RunStatus.Failed, 1);
-        await Client.DeployAsync(
-            "app",
-            new ProgramSource(Prelude + Handler("mirror", PerSubject), "app.py"),
-            new() { SkipPlan = true }
+        await DeployAsync("app", Handler("copy", ""));
+        ProgramHandle failed = Client.GetProgram("app", "a");
+        (_, ProgramStore store) = await Client.Context.GetStoreAsync(default);
+        ProgramRun run = (await Client.Runs.ListAsync(new(1), default))[0].Run;
+
+        Assert.Equal(
+            1,
+            await (isDismissed ? failed.DismissFailuresAsync() : RedeliverAsync(All with { Again = true }))
         );
 
-        await SendAgainAsync();
-
-        await NotesAsync("1");
-        Assert.Equal(0, await RedeliverAsync(All with { Again = true }));
+        var rejected = await Assert.ThrowsAsync<RetryRejectedException>(() => failed.RetryAsync());
+        Assert.Contains("redelivered or dismissed", rejected.Message);
+        // A retry that was prepared before the other repair gets as far as its commit.
+        ProgramRecord row = (await store.FindProgramAsync(failed.Id))!;
+        var late = new ProgramCommit(row, CommitKind.Append) { Runs = [run with { Status = RunStatus.Retried }] };
+        Assert.Equal(CommitOutcome.Fenced, await store.CommitAsync(late));
+        Assert.Equal(0, await failed.DismissFailuresAsync());
     }
 
     private static string Handler(string name, string form, string body = "note(event.data)") =>
         $"@on('sync'{form})\ndef {name}(event): {body}\n";
-
-    private Task<RetryResult> SendAgainAsync() => Client.GetProgram("app", "a").RetryAsync(new() { Again = true });
 
     private async Task PublishAllAsync(params string[] all)
     {

@@ -150,7 +150,7 @@ public sealed class HealthEventTests : EventTest
         await NotesAsync("app iridium.deployment.failing KeyError");
         // One event has been handled, and the other one waits.
         await Host.Tenants.SuspendAsync(Client.Tenant);
-        await Store.DismissAsync((await Store.FindProgramAsync(failed.Id))!);
+        await Store.DismissAsync((await Store.FindProgramAsync(failed.Id))!.Instance);
         await SweepAsync();
         using var archive = new MemoryStream();
         await Client.ExportAsync(archive);

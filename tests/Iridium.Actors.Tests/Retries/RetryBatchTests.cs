@@ -135,7 +135,8 @@ public sealed class RetryBatchTests : RetryTestBase
         Assert.Equal(InProgress, started);
         Assert.Equal($"Completed 0 {InProgress + 4} 0", await EndOfAsync(job));
 
-        static bool IsRetry(FaultyStore.Operation operation) => operation.Commit is { ClosesFailure: true };
+        static bool IsRetry(FaultyStore.Operation operation) =>
+            operation.Commit is { Runs: [{ Status: RunStatus.Retried }, ..] };
     }
 
     [Fact]

@@ -107,7 +107,7 @@ public sealed class RetryRejectionTests : RetryTestBase
     }
 
     [Fact]
-    public async Task After_another_call_a_failed_call_can_only_be_sent_again_once()
+    public async Task After_another_call_a_failed_call_cannot_be_retried()
     {
         await FailAsync(Charging);
         await FixAsync(Charging);
@@ -115,14 +115,6 @@ public sealed class RetryRejectionTests : RetryTestBase
         await Order.RetryAsync(new RetryOptions { DryRun = true });
         await Order.Call("state");
         Assert.Contains("run a call of state()", (await RejectedAsync(RetryRejection.ProgramContinued)).Message);
-
-        RetryResult again = await Order.RetryAsync(new RetryOptions { Again = true });
-
-        Assert.Equal("did charge", await Shop.ResultAsync<string>(again.Call!));
-        Assert.Equal(["charge", "charge", "ship"], Shop.Effects());
-        Assert.Equal("placed placed", await Order.Call<string>("state"));
-        Assert.Equal(0, (await Order.DescribeAsync()).OpenFailures);
-        await Assert.ThrowsAsync<RetryRejectedException>(() => Order.RetryAsync(new RetryOptions { Again = true }));
     }
 
     [Fact]
@@ -150,15 +142,5 @@ public sealed class RetryRejectionTests : RetryTestBase
         Assert.Equal(1, retries.Count(retry => retry.IsCompletedSuccessfully));
         Assert.Equal("did charge", await Shop.ResultAsync<string>(call));
         Assert.Equal(["charge", "ship"], Shop.Effects());
-    }
-
-    [Fact]
-    public async Task A_key_cannot_promise_that_the_latest_failure_is_sent_again_only_once()
-    {
-        await FailAsync(Charging);
-
-        await Assert.ThrowsAsync<ArgumentException>(() =>
-            Order.RetryAsync(new RetryOptions { Again = true, IdempotencyKey = "first" })
-        );
     }
 }

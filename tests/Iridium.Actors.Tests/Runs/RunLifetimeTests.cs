@@ -53,12 +53,12 @@ public sealed class RunLifetimeTests : EventTest
         await app.RestoreAsync(RestorePoint.AtEntry(isPointAfterIt ? Database.Count("iridium_journal") : before));
         await DeployAsync("app", Closing.Replace("1 // ", ""));
 
-        await app.RetryAsync(new() { Again = true });
+        await StartAnewAsync();
 
         await NotesAsync("0");
         await RunsAsync(RunStatus.Succeeded, 2);
-        Assert.Equal(0, Database.Count("iridium_program WHERE unobserved_failures > dismissed_failures"));
-        await Assert.ThrowsAsync<RetryRejectedException>(() => app.RetryAsync(new() { Again = true, Run = run }));
+        Assert.Equal(0, (await app.DescribeAsync()).OpenFailures);
+        await Assert.ThrowsAsync<RetryRejectedException>(() => app.RetryAsync(new() { Run = run }));
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public sealed class RunLifetimeTests : EventTest
         await PublishAsync("sync", "next");
         await ReasonAsync("sync() has failed");
         await DeployAsync("app", Sync.Replace("\"bad\"", "\"worse\""));
-        await app.RetryAsync(new() { Again = true });
+        await StartAnewAsync();
         await NotesAsync("begin bad", "end bad", "begin next", "end next");
     }
 
@@ -121,7 +121,7 @@ public sealed class RunLifetimeTests : EventTest
         {
             await PublishAsync("sync", "bad");
             await RunsAsync(RunStatus.Failed, 1);
-            await app.RetryAsync(new() { Again = true });
+            await StartAnewAsync();
             await RunsAsync(RunStatus.Retried, round);
             await RunsAsync(RunStatus.Failed, 1);
             await app.DeleteAsync();

@@ -38,6 +38,8 @@ public sealed class RunListTests : IAsyncLifetime
             block()
             await gate.wait()
         def invert(number): return 1 / number
+        async def divide(): 1 / 0
+        async def detach(): asyncio.create_task(divide())
         """;
 
     private readonly TestStore _store = new();
@@ -111,13 +113,49 @@ public sealed class RunListTests : IAsyncLifetime
             await UntilAsync("greet Dismissed");
             return;
         }
-        await program.RetryAsync(new RetryOptions { Again = remedy == "again" });
+        if (remedy == "again")
+            await Client.GetDeploymentHandle("app").StartRedeliveryAsync(new() { Event = "41", Again = true });
+        else
+            await program.RetryAsync();
 
         ListedRun[] runs = await UntilAsync("greet Succeeded", "greet Retried");
         Assert.Equal(("5", "41"), (runs[0].Run.Outcome, runs[0].Run.Cause.EventId));
         Assert.Equal(failed.Run.Outcome, runs[1].Run.Outcome);
         Assert.Equal(runs[1..], await ListAsync(new(10, Status: RunStatus.Retried)));
         await _node.AssertIntactAsync();
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_failed_task_has_a_run_that_no_replay_opens_again(bool isRetried)
+    {
+        ProgramHandle app = Client.GetProgram("app");
+        await app.Call("detach");
+        await UntilAsync("divide Failed", "detach Succeeded");
+        await _node.DeployAsync("app", Source.Replace("divide(): 1 / 0", "divide(): pass"));
+
+        await (isRetried ? app.RetryAsync() : (Task)app.DismissFailuresAsync());
+        await _node.DisposeAsync();
+        await StartNodeAsync();
+        await Client.GetProgram("app").Call("tick");
+
+        await UntilAsync("tick Succeeded", isRetried ? "divide Retried" : "divide Dismissed", "detach Succeeded");
+        Assert.Equal(0, (await Client.GetProgram("app").DescribeAsync()).OpenFailures);
+    }
+
+    [Fact]
+    public async Task Only_a_failure_that_no_caller_has_received_is_open_and_outlasts_the_history()
+    {
+        ProgramHandle app = Client.GetProgram("app");
+        await app.SendAsync("invert", [0]);
+        await Assert.ThrowsAsync<UncaughtException>(() => app.Call("add", 1, "two"));
+        await UntilAsync("add Failed", "invert Failed");
+        Assert.Equal(2, (await ListAsync(new(10, Status: RunStatus.Failed))).Length);
+        Assert.Equal([new OpenRuns("app", RunStatus.Failed, 1)], await Client.Runs.CountOpenAsync(default));
+
+        await _node.Services.Session.Store!.Sweeper.SweepAsync(DateTimeOffset.UtcNow.AddDays(30));
+
+        await UntilAsync("invert Failed");
+        Assert.Equal(1, await app.DismissFailuresAsync());
     }
 
     [Fact]

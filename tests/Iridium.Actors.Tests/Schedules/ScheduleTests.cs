@@ -90,30 +90,24 @@ public sealed class ScheduleTests : EventTest
     public async Task The_failed_occurrence_of_a_removed_schedule_reaches_no_other_handler(string decorator)
     {
         string other = $"{decorator}\ndef bill(event): note('bill')\n";
-        ProgramHandle failed = await FailOnceAsync(other);
+        await FailOnceAsync(other);
 
         await DeployAsync("app", other);
 
-        await Assert.ThrowsAsync<RetryRejectedException>(() => failed.RetryAsync(new() { Again = true }));
         Assert.Equal(0, (await App.PreviewRedeliveryAsync(new() { Since = _start, Again = true })).Count);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_failed_occurrence_starts_anew_in_its_renamed_function(bool isRedelivered)
+    [Fact]
+    public async Task A_failed_occurrence_starts_anew_in_its_renamed_function()
     {
         const string Other = "@on(every=86400)\ndef bill(event): note('bill')\n";
-        ProgramHandle failed = await FailOnceAsync(Other);
+        await FailOnceAsync(Other);
         await DeployAsync("app", Other + Hourly("tick"));
         await PassAsync(minutes: 60);
         await NotesAsync("tick");
         await DeployAsync("app", Other + Hourly("tock"));
 
-        if (isRedelivered)
-            await App.StartRedeliveryAsync(new() { Since = _start, Again = true });
-        else
-            await failed.RetryAsync(new() { Again = true });
+        await StartAnewAsync();
 
         await NotesAsync("tock");
     }

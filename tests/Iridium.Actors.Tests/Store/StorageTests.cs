@@ -1,5 +1,6 @@
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Runtime.Runs;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
@@ -51,13 +52,10 @@ public sealed class StorageTests : StoreTest
         int firstKept
     )
     {
-        ProgramRecord program = await CreateAsync(
-            "p",
-            Passivated with
-            {
-                UnobservedFailures = state == "failing" ? 1 : 0,
-            }
-        );
+        ProgramRecord program = await CreateAsync("p", Passivated);
+        var run = new ProgramRun(-1, new RunCause(), Now, 0) { Status = RunStatus.Failed, EndedAt = Now };
+        if (state == "failing")
+            await CommitAsync(new(program, CommitKind.Append) { Runs = [run] });
         for (int n = 2; n <= 10; n++)
         {
             DateTimeOffset time = Now.AddSeconds(n);

@@ -35,11 +35,11 @@ public sealed class FleetCommandTests(DaemonTenant node) : IClassFixture<DaemonT
     }
 
     [Fact]
-    public async Task A_failed_call_is_retried_or_sent_again()
+    public async Task A_failed_call_is_retried()
     {
         await PlaceAsync("retry", -1, -2, -3, -4);
         Assert.Matches(
-            "(?s)Fails again:  ValueError.*Deploy a fix.*--again",
+            "(?s)Fails again:  ValueError.*Deploy a fix",
             (await node.RunAsync("retry", "retry/0", "--dry-run")).Output
         );
         await PlaceFixAsync();
@@ -51,12 +51,11 @@ public sealed class FleetCommandTests(DaemonTenant node) : IClassFixture<DaemonT
         Assert.Contains("has succeeded", (await node.RunAsync("retry", call)).Failed());
 
         await RunAsync("call", "retry/1", "place", "3");
-        Assert.Matches("(?s)run a call of place.*--again", (await node.RunAsync("retry", "retry/1")).Failed());
-        Assert.Contains("--yes", (await node.RunAsync("retry", "retry/1", "--again")).Errors);
         Assert.Matches(
-            "(?s)Now differs:  cents: 0 -> 3.*Sent place",
-            await RunAsync("retry", "retry/1", "--again", "--yes")
+            "(?s)run a call of place.*iridium redeliver",
+            (await node.RunAsync("retry", "retry/1")).Failed()
         );
+        await RunAsync("dismiss", "retry/1");
 
         Assert.Contains("2 succeeded and 0 failed", await RunAsync("retry", "retry", "--all", "--dry-run"));
         Assert.Contains("--yes", (await node.RunAsync("retry", "retry", "--all")).Errors);
@@ -78,7 +77,6 @@ public sealed class FleetCommandTests(DaemonTenant node) : IClassFixture<DaemonT
 
         Assert.Contains("`iridium retry move --waiting`", await RunAsync("deploy", node.Folder.File("move.py", fix)));
         Assert.Contains("--waiting", (await node.RunAsync("retry", "move/0")).Failed());
-        Assert.Contains("leave out", (await node.RunAsync("retry", "move/0", "--waiting", "--again")).Errors);
         Assert.Contains("--status failed", (await node.RunAsync("retry", "move")).Failed());
         Assert.Matches(
             "(?s)of move/0 is now on version 2.*Returns:      1",

@@ -102,7 +102,7 @@ internal sealed class ProgramPlacer(
             (ProgramRecord? record, NameDeletions deletions) = await store
                 .Names.FindAsync(request.Program)
                 .ConfigureAwait(false);
-            if (record is null && isOfOneEvent && request.Body is not Invoke { Event.Position: > 0 })
+            if (record is null && isOfOneEvent && request.Body is not Invoke { Event: not null })
                 return await RefuseWithoutEventAsync(request.Program, store).ConfigureAwait(false);
             if (record is null)
                 return await CreateAsync(request, tenant, deletions).ConfigureAwait(false);

@@ -170,11 +170,13 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
         }
     }
 
-    /// <summary>Dismisses the failures that a row had when it was read. Later ones stay open.</summary>
-    public Task DismissAsync(ProgramRecord program) => database.WriteAsync("dismiss", transaction =>
+    /// <returns>How many open failures the program had.</returns>
+    public Task<long> DismissAsync(long instance) => database.WriteAsync("dismiss", async transaction =>
         {
-            CatalogTable.Dismiss(transaction, program);
-            return ValueTask.FromResult(true);
+            if (await CatalogTable.LockAsync(transaction, [instance]) is not [{ Record.OpenFailures: > 0 } program])
+                return 0;
+            RunRepairs.Dismiss(transaction, program.Record);
+            return program.Record.OpenFailures;
         });
 
     public Task SetPreferredNodeAsync(long instance, string? alias) =>

@@ -64,13 +64,11 @@ internal sealed record ProgramRecord(
 
     public DeploymentState DeploymentState { get; init; }
 
-    /// <summary>
-    /// How many of the <see cref="CatalogState.UnobservedFailures"/> an operator has dismissed or retried. No
-    /// activation writes it, so a dismissal needs none and fences none.
-    /// </summary>
-    public long DismissedFailures { get; init; }
+    /// <summary>How many of its runs were open failures when the row was read.</summary>
+    public long OpenFailures { get; init; }
 
-    public long OpenFailures => Math.Max(0, State.UnobservedFailures - DismissedFailures);
+    /// <summary>See <see cref="FailureState.Holder"/>.</summary>
+    public string? Holder { get; init; }
 
     /// <summary>Its history and output, if it has no row because its run has taken its place.</summary>
     public PackedInstance? Packed { get; init; }
@@ -135,9 +133,6 @@ internal sealed record CatalogState
     public System.Collections.Immutable.ImmutableArray<ProgramTask>? Tasks { get; init; }
 
     public long Failures { get; init; }
-
-    /// <summary>How many failures of a service no caller has seen.</summary>
-    public long UnobservedFailures { get; init; }
 
     /// <summary>Its labels, in the form of <c>ProgramLabels</c>.</summary>
     public string Labels { get; init; } = "";
@@ -304,8 +299,10 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
     /// <summary>The key of a call that the commit retries, and whose failure is no longer its result.</summary>
     public string? ReopenedCall { get; init; }
 
-    /// <summary>Whether one of the program's open failures is closed, because the commit retries it.</summary>
-    public bool ClosesFailure { get; init; }
+    /// <summary>Whether the program had an open failure when its writer last looked. Only a commit opens one.</summary>
+    public bool HadFailures { get; init; } = Program.OpenFailures > 0;
+
+    public bool MayHaveFailures => HadFailures || Runs.Any(run => run.IsOpenFailure);
 
     /// <summary>The failures since the previous commit, for their groups.</summary>
     public IReadOnlyList<FailureOccurrence> Failures { get; init; } = [];
@@ -330,6 +327,9 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
 
     /// <summary>Whether the end of its program has made a notice due. The store sets it with the commit.</summary>
     public bool HasWokenNotices { get; set; }
+
+    /// <summary>The store sets it with a commit that <see cref="MayHaveFailures"/>.</summary>
+    public FailureState? FailuresAfter { get; set; }
 }
 
 /// <summary>A program's labels before and after a commit, in the form of <c>ProgramLabels</c>.</summary>

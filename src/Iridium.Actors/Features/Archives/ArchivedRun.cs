@@ -27,6 +27,7 @@ internal sealed partial class ArchivedRun
             HasInstance = portable.HasInstance,
             Key = run.Key,
             Status = run.Status.ToString(),
+            HoldsEvents = run.HoldsEvents,
             StartedAt = ArchiveFormat.TimeOf(run.StartedAt),
             OutputStart = run.OutputStart,
             Cause = run.Cause.ToByteString(),
@@ -89,6 +90,7 @@ internal sealed partial class ArchivedRun
             new ProgramRun(Key, RunCause.Parser.ParseFrom(Cause), ArchiveFormat.ToTime(StartedAt), OutputStart)
             {
                 Status = Enum.Parse<RunStatus>(Status),
+                HoldsEvents = HoldsEvents,
                 EndedAt = HasEndedAt ? ArchiveFormat.ToTime(EndedAt) : null,
                 DueAt = HasDueAt ? ArchiveFormat.ToTime(DueAt) : null,
                 Target = Target is "" ? null : ProgramId.Parse(tenant, Target).Name,

@@ -53,13 +53,13 @@ internal sealed class EventImport(SqlDatabase database, long tenant)
             $"""
             INSERT INTO iridium_run (tenant, deployment, program, key, retry, status, instance, event, handler,
                 expires_at, started_at, ended_at, output_start, output_end, cause, outcome, traceback,
-                subject, due_at, target, call, packed_version, packed_instance)
+                subject, due_at, target, call, holds_events, packed_version, packed_instance)
             SELECT tenant, {program.Deployment}, {program.Name}, {run.Key}, {retry}, {run.Status}, {instance}, number,
                 {(
                 portable.HasEvent ? handler : null
             )}, {portable.ExpiresAt}, {run.StartedAt}, {run.EndedAt}, {run.OutputStart}, {run.OutputEnd},
                 {run.Cause.ToByteArray()}, {run.Outcome:encoded}, {run.Traceback:encoded},
-                {run.Subject}, {run.DueAt}, {run.Target}, {run.Call},
+                {run.Subject}, {run.DueAt}, {run.Target}, {run.Call}, {run.HoldsEvents},
                 {portable.PackedVersion}, CASE WHEN NOT {hasProgram} THEN {portable.Packed?.ToStored()} END
             FROM {owner}
             ON CONFLICT DO NOTHING

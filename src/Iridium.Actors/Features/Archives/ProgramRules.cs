@@ -35,7 +35,6 @@ internal sealed class ProgramRules(ArchivedProgram program, ProgramOrigin origin
             program.Fuel,
             program.MemoryBytes,
             program.Failures,
-            program.OpenFailures,
             program.Restarts,
             program.HeldVersion,
             program.LastSequence,

@@ -58,7 +58,7 @@ internal sealed class RecordedAnswers(ProgramId deployment, NodeServices node, P
                 subject = subject with
                 {
                     IsIncomplete = subject.IsIncomplete || isOlder || !read.IsComplete,
-                    ClosedFailures = program.DismissedFailures,
+                    ClosedFailures = program.State.Failures - program.OpenFailures,
                 };
         }
         return subject with { Answers = [.. answers.OrderBy(answer => answer.At)] };

@@ -73,7 +73,7 @@ internal sealed class BatchActions(
             await store.Jobs.ReadProgramsAsync(tenant.Name, instances).ConfigureAwait(false)
         ).ToDictionary(row => row.Instance);
         List<ListedProgram> listed = await selector.ReadAgainAsync(instances).ConfigureAwait(false);
-        // Someone may have dismissed a failure since it was selected.
+        // It may have ended, or stopped waiting, since it was selected.
         if (batch.Action == JobAction.Retry)
             listed.RemoveAll(program => !batch.AppliesTo(program, node.Clock.Now));
         HashSet<long> matching = [.. listed.Select(program => program.Record.Instance)];

@@ -35,7 +35,7 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
     public ProgramQuery Candidates =>
         Action switch
         {
-            JobAction.Retry when !Waiting => Query with { HasFailure = true },
+            JobAction.Retry when !Waiting => Query with { HasFailure = true, HasFailedRun = Instances is null },
             JobAction.Dismiss => Query with { Status = Query.Status ?? ProgramStatus.Failing },
             JobAction.Delete => Query,
             _ => Query with { IsAlive = true },
@@ -89,7 +89,7 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
             JobAction.Call => isLiveService,
             JobAction.Retry when Waiting => isLiveService
                 && (MayBeInCall(program, now) || program.Description.Status == ProgramStatus.Waiting),
-            JobAction.Retry => isLiveService && (Instances is not null || !HasClosedItsFailures(row)),
+            JobAction.Retry => isLiveService,
             JobAction.Dismiss => row.OpenFailures > 0,
             JobAction.Cancel => isLiveService && MayBeInCall(program, now),
             JobAction.Resume => row.State.Status == ProgramStatus.Faulted && row.Suspension is null,
@@ -122,7 +122,7 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
                     or ProgramStatus.Idle
                 ? StoredStatus.Described(Query.Status.Value)
                 : null,
-            DismissedFailures = row.DismissedFailures,
+            RepairedAt = row.OpenFailures == 0 ? row.State.Failures : null,
             WaitingAt = Query.WaitingAt,
         };
 
@@ -151,10 +151,6 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
 
         static string Format(DateTimeOffset time) => time.UtcDateTime.ToString("u", CultureInfo.InvariantCulture);
     }
-
-    /// <summary>Returns whether a program's failures have all been retried or dismissed.</summary>
-    private static bool HasClosedItsFailures(ProgramRecord program) =>
-        program is { State.UnobservedFailures: > 0, OpenFailures: 0 };
 
     /// <summary>A program that was passivated in the middle of a call either waits at a line, or is due.</summary>
     private static bool MayBeInCall(ListedProgram program, DateTimeOffset now) =>

@@ -1,6 +1,7 @@
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Events;
+using Iridium.Actors.Features.Runs;
 
 namespace Iridium.Actors.Features.Batches;
 
@@ -211,6 +212,9 @@ internal sealed class BatchTable(SqlDatabase database)
             return outcomes;
         List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, changes.Keys);
         locked.RemoveAll(program => HasChanged(program.Record, changes[program.Instance]));
+        // A repair may have come first.
+        if (job.Description.Action == JobAction.Dismiss)
+            locked.RemoveAll(program => program.Record.OpenFailures == 0);
         bool deletes = job.Description.Action == JobAction.Delete;
         if (deletes && !await TryCancelEventsAsync(transaction, job, locked))
             locked.Clear();
@@ -226,7 +230,7 @@ internal sealed class BatchTable(SqlDatabase database)
                 break;
             case JobAction.Dismiss:
                 foreach (LockedProgram program in locked)
-                    CatalogTable.Dismiss(transaction, changes[program.Instance].Row!);
+                    RunRepairs.Dismiss(transaction, program.Record);
                 break;
         }
         return outcomes;
@@ -240,7 +244,7 @@ internal sealed class BatchTable(SqlDatabase database)
         decision.RequiresSameRow && GuardOf(current) != GuardOf(decision.Row!);
 
     private static (long, ProgramStatus, long, long?) GuardOf(ProgramRecord row) =>
-        (row.Epoch, row.State.Status, row.DismissedFailures, row.Suspension);
+        (row.Epoch, row.State.Status, row.OpenFailures, row.Suspension);
 
     private static void Write(SqlTransaction transaction, JobRecord job, BatchDecision decision, bool hasOutcome)
     {

@@ -358,7 +358,7 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         DeploymentRecord latest = await RequireAsync(store, null).WaitAsync(cancellationToken).ConfigureAwait(false);
         if (latest.State == DeploymentState.Disabled)
             DeploymentStates.RequireActive(name, latest.State);
-        return new Redeliverer(tenant, context, node, store);
+        return new Redeliverer(tenant, node, store);
     }
 
     /// <summary>Has the tenant's worker for tools read something from a version's image.</summary>

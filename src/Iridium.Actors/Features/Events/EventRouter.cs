@@ -17,6 +17,9 @@ internal sealed record RoutedEvent(long Tenant, SqlText Number, StoredEvent Head
 
     /// <inheritdoc cref="InboxRow.PinnedVersion"/>
     public int? PinnedVersion { get; init; }
+
+    /// <inheritdoc cref="EventMark.IsRedelivered"/>
+    public bool IsRedelivered { get; init; }
 }
 
 /// <summary>What the store has given a new row of the inbox.</summary>
@@ -43,7 +46,13 @@ internal sealed class EventRouter(SqlDatabase database)
 
     private sealed record StaleRow(string Target, long Position, long Event);
 
-    private sealed record Waiting(EventRoute Route, long Run, long Position, DateTimeOffset PublishedAt);
+    private sealed record Waiting(
+        EventRoute Route,
+        long Run,
+        long Position,
+        DateTimeOffset PublishedAt,
+        bool IsRedelivered
+    );
 
     /// <summary>Reads the deployments that get events, which the disabled ones do not.</summary>
     /// <param name="deployment">Null for all that have handlers.</param>
@@ -82,10 +91,10 @@ internal sealed class EventRouter(SqlDatabase database)
         return transaction.Add(
             $"""
             INSERT INTO iridium_inbox (tenant, key, kind, target, state, due_at, function, deployment, event, run,
-                position, published_at, is_serial, routing, pinned_version)
+                position, published_at, is_serial, routing, pinned_version, is_redelivered)
             SELECT tenant, {route.IdempotencyKey}, 'event', program, 'due', {Db.NowPlus(InboxTable.Grace)}, handler,
                 deployment, event, number, COALESCE({routed.Position}, number), started_at, {route.IsSerial},
-                {routing}, {(long?)routed.PinnedVersion}
+                {routing}, {(long?)routed.PinnedVersion}, {routed.IsRedelivered}
             FROM iridium_run WHERE {run} ON CONFLICT DO NOTHING RETURNING number, position, event, published_at
             """,
             row => new QueuedEvent(
@@ -207,7 +216,7 @@ internal sealed class EventRouter(SqlDatabase database)
         transaction.QueryAsync(
             $"""
             DELETE FROM iridium_inbox WHERE tenant = {tenant} AND key IN (SELECT call_key {runs})
-            RETURNING target, function, is_serial, key, run, position, published_at
+            RETURNING target, function, is_serial, key, run, position, published_at, is_redelivered
             """,
             row => new Waiting(
                 new EventRoute(
@@ -218,7 +227,8 @@ internal sealed class EventRouter(SqlDatabase database)
                 ),
                 row.Long("run"),
                 row.Long("position"),
-                row.Time("published_at")
+                row.Time("published_at"),
+                row.Bool("is_redelivered")
             )
         );
 
@@ -293,6 +303,7 @@ internal sealed class EventRouter(SqlDatabase database)
         var routed = new RoutedEvent(tenant, $"{number}", header.Rows[0], waiting[0].PublishedAt)
         {
             Position = waiting.Min(row => row.Position),
+            IsRedelivered = waiting.Exists(row => row.IsRedelivered),
         };
         List<Waiting> dropped = [.. waiting];
         foreach (EventRoute route in chosen)
@@ -316,7 +327,7 @@ internal sealed class EventRouter(SqlDatabase database)
         }
         // Beside the run of a renamed handler, a skipped one under its old name would look like a lost event.
         bool areReplaced = pinned is null && chosen.Length >= waiting.Count;
-        foreach ((EventRoute route, long run, _, _) in dropped)
+        foreach ((EventRoute route, long run, _, _, _) in dropped)
         {
             if (areReplaced || chosen.Any(other => other.Function == route.Function))
                 transaction.Add($"DELETE FROM iridium_run WHERE tenant = {tenant} AND number = {run}");

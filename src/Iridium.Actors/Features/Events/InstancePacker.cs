@@ -79,7 +79,7 @@ internal sealed class InstancePacker(ProgramRecord record)
         string key = _event?.Key ?? "";
         return bytes <= PackedInstance.MaxBytes
             && commit is { Failures: [], SettledHostCalls: [], CallWatches: [], Labels: null, OriginBlobs: null }
-            && commit.AcceptedEvents.All(accepted => accepted.Key == key && accepted.Replaces is null)
+            && commit.AcceptedEvents.All(accepted => accepted.Key == key)
             && commit.Runs.All(run => run.Key == ProgramRun.KeyOf(key))
             && commit.Results.All(result => result.Key == $"{CallKey.Of(0, 0, key)}");
     }

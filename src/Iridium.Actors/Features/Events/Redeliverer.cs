@@ -8,7 +8,7 @@ using Iridium.Actors.Engine.Tenants;
 namespace Iridium.Actors.Features.Events;
 
 /// <summary>Previews, starts and advances the jobs that deliver logged events.</summary>
-internal sealed class Redeliverer(string tenant, ClientContext context, NodeServices node, ProgramStore store)
+internal sealed class Redeliverer(string tenant, NodeServices node, ProgramStore store)
 {
     /// <summary>The bounds that <see cref="RedeliveryPreview"/> documents.</summary>
     private const int MaxPreviewed = 100_000,
@@ -77,50 +77,17 @@ internal sealed class Redeliverer(string tenant, ClientContext context, NodeServ
         {
             throw new StepPostponedException(obstacle);
         }
-        (HashSet<long> failing, HashSet<long> sent) = ([], []);
-        List<ExaminedEvent> page = [];
-        if (scope.LastFailed > 0)
-            page = await _table.ExamineAsync(scope, Redeliveries.PositionOf(job), limit).ConfigureAwait(false);
-        foreach (ExaminedEvent logged in page)
-        {
-            foreach (Redelivery delivery in logged.Deliveries)
-            {
-                if (delivery.PassesInbox && await TrySendAgainAsync(delivery).ConfigureAwait(false))
-                    sent.Add(logged.Number);
-                else if (delivery.Replaced is { Status: RunStatus.Failed, Instance: { } instance })
-                    failing.Add(instance);
-            }
-        }
-        page = await _table.StepAsync(job, scope, limit, [.. failing], sent, node.Clock.Now).ConfigureAwait(false);
+        List<ExaminedEvent> page = await _table.StepAsync(job, scope, limit, node.Clock.Now).ConfigureAwait(false);
 
         // These events were history, and are unfinished work again.
         List<ExaminedEvent> queued = page.FindAll(logged => logged.Deliveries.Length > 0);
         long bytes = queued.Sum(logged => logged.Bytes + (1 + 2 * logged.Deliveries.Length) * EventLog.RowBytes);
         store.Database.Storage.Add(tenant, bytes);
-        if (failing.Count > 0)
+        if (scope.LastRun > 0 && queued.Count > 0)
             node.Inbox.NudgeNotices(tenant);
         foreach (string target in queued.SelectMany(one => one.Deliveries).Select(one => one.Route.Target).Distinct())
             node.Inbox.NudgeEvents(new ProgramId(tenant, target));
         return page.Count;
-    }
-
-    /// <returns>False if the run stays failed, which the job counts.</returns>
-    private async Task<bool> TrySendAgainAsync(Redelivery delivery)
-    {
-        PastRun failed = delivery.Replaced!;
-        var options = new RetryOptions { Again = true, Run = failed.Key };
-        try
-        {
-            ProgramHandle program = new IridiumClient(tenant, context).GetProgram(
-                new ProgramId(tenant, failed.Program)
-            );
-            await program.RetryAsync(options).ConfigureAwait(false);
-            return true;
-        }
-        catch (IridiumException refusal) when (refusal is not (StoreUnavailableException or NodeUnavailableException))
-        {
-            return false;
-        }
     }
 
     private async Task<Tenant> AdmitAsync()
@@ -133,8 +100,10 @@ internal sealed class Redeliverer(string tenant, ClientContext context, NodeServ
     private Task<RedeliveryScope> ScopeOfAsync(string deployment, RedeliveryOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
-        if (options is { Since: null, Subject: null })
-            throw new ArgumentException("Say which events to deliver: give 'since', 'subject' or both.");
+        if (options is { Since: null, Subject: null, Event: null, Run: null })
+            throw new ArgumentException("Say which events to deliver: give 'since', 'subject' or 'event'.");
+        if (options.Event is not null)
+            Names.ValidateNonEmpty(options.Event, nameof(options), "event's id");
         if (options.Subject is not null)
             EventNames.ValidateSubject(options.Subject);
         IridiumJobs.ValidateRate(options.Rate, nameof(options));

@@ -9,16 +9,22 @@ using Iridium.Palladium.Code;
 namespace Iridium.Actors.Features.Events;
 
 /// <summary>What a redelivery examines. Its bounds keep it from following new events or its own failures.</summary>
-/// <param name="LastFailed">The highest number of a failed run that starts anew; 0 for none.</param>
+/// <param name="LastRun">The highest number of a started run that starts anew; 0 for none.</param>
 internal sealed record RedeliveryScope(
     string Tenant,
     string Deployment,
     DateTimeOffset? Since,
     string? Subject,
     long LastEvent,
-    long LastFailed
+    long LastRun
 )
 {
+    /// <inheritdoc cref="RedeliveryOptions.Event"/>
+    public string? Event { get; init; }
+
+    /// <inheritdoc cref="RedeliveryOptions.Run"/>
+    public long? Run { get; init; }
+
     /// <summary>The types that it leaves out, because an earlier version has subscribed to them.</summary>
     public string[] FormerPatterns { get; init; } = [];
 
@@ -39,7 +45,10 @@ internal sealed record ExaminedEvent(long Number, StoredEvent Header, DateTimeOf
 }
 
 /// <summary>The jobs that take logged events to a deployment's inbox.</summary>
-/// <remarks>A step decides and writes under the tenant's lock, so two jobs never deliver one event twice.</remarks>
+/// <remarks>
+/// A step decides and writes under the tenant's lock, so two jobs never deliver one event twice. It also locks the
+/// programs of the runs that it replaces; see <see cref="RunRepairs"/>.
+/// </remarks>
 internal sealed class Redeliveries(SqlDatabase database)
 {
     private sealed record BeforeRelease(string? Handlers, DateTimeOffset InstalledAt, long LastEvent, bool IsDisabled);
@@ -48,8 +57,12 @@ internal sealed class Redeliveries(SqlDatabase database)
     public async Task<RedeliveryScope> ScopeOfAsync(string tenant, string deployment, RedeliveryOptions options)
     {
         long lastEvent = await LastAsync("iridium_event").ConfigureAwait(false);
-        long lastFailed = options.Again ? await LastAsync("iridium_run").ConfigureAwait(false) : 0;
-        return new RedeliveryScope(tenant, deployment, options.Since, options.Subject, lastEvent, lastFailed);
+        long lastRun = options.Again ? await LastAsync("iridium_run").ConfigureAwait(false) : 0;
+        return new RedeliveryScope(tenant, deployment, options.Since, options.Subject, lastEvent, lastRun)
+        {
+            Event = options.Event,
+            Run = options.Run,
+        };
 
         Task<long> LastAsync(string table) =>
             database.FindAsync<long>(
@@ -98,7 +111,7 @@ internal sealed class Redeliveries(SqlDatabase database)
         if (isDisabled || !PatternsOf(added.Handlers).Except(former).Any())
             return;
         DateTimeOffset since = releasedAt > installedAt ? releasedAt : installedAt;
-        var scope = new RedeliveryScope(added.Tenant, added.Name, since, Subject: null, lastEvent, LastFailed: 0)
+        var scope = new RedeliveryScope(added.Tenant, added.Name, since, Subject: null, lastEvent, LastRun: 0)
         {
             FormerPatterns = former,
             IsOfRollout = true,
@@ -122,20 +135,12 @@ internal sealed class Redeliveries(SqlDatabase database)
     public static long PositionOf(JobRecord job) => JobRecord.ParseId(job.After ?? "") ?? 0;
 
     /// <summary>Queues a job's next events, unless another node has taken this step or the job has ended.</summary>
-    /// <param name="failing">The programs whose failures the step can close.</param>
-    /// <param name="sent">The events that were sent past the inbox for this step.</param>
     /// <returns>The events that it has examined.</returns>
-    public Task<List<ExaminedEvent>> StepAsync(
-        JobRecord job,
-        RedeliveryScope scope,
-        int limit,
-        long[] failing,
-        HashSet<long> sent,
-        DateTimeOffset now
-    ) => database.WriteAsync<List<ExaminedEvent>>("job", async transaction =>
+    public Task<List<ExaminedEvent>> StepAsync(JobRecord job, RedeliveryScope scope, int limit, DateTimeOffset now) =>
+        database.WriteAsync<List<ExaminedEvent>>("job", async transaction =>
         {
             // A deletion also locks programs before their tenant.
-            List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, failing);
+            Dictionary<long, ProgramRecord> programs = await LockProgramsAsync(transaction, scope, job, limit);
             long? locked = await TenantTable.LockAsync(transaction, scope.Tenant);
             await PauseTable.RequireNoTransferAsync(transaction, scope.Tenant);
             SqlText take = $"""
@@ -144,15 +149,9 @@ internal sealed class Redeliveries(SqlDatabase database)
             if (locked is not { } tenant || await transaction.ExecuteAsync(take) == 0)
                 return [];
             List<ExaminedEvent> page = await ExamineAsync(transaction, scope, PositionOf(job), limit);
-            foreach (ExaminedEvent logged in page)
-            {
-                DateTimeOffset at = logged.Deliveries.Any(one => one.KeepsTime) ? logged.PublishedAt : now;
-                var routed = new RoutedEvent(tenant, $"{logged.Number}", logged.Header, at);
-                foreach (Redelivery delivery in logged.Deliveries.Where(CanQueue))
-                    EventRouter.Add(transaction, routed, delivery.Route, logged.Routing);
-            }
-            IEnumerable<Redelivery> queued = page.SelectMany(logged => logged.Deliveries).Where(CanQueue);
-            Replace(transaction, tenant, [.. queued.Select(one => one.Replaced).OfType<PastRun>()], programs);
+            // A run that has ended since the step began is left alone, because its program is not locked.
+            page = page.ConvertAll(logged => logged with { Deliveries = Array.FindAll(logged.Deliveries, IsLocked) });
+            Queue(transaction, tenant, page, programs, now);
             JobTable.Count(transaction, job, JobCounts.Of([.. page.Select(OutcomeOf)]));
             if (page.Count < limit)
                 JobTable.End(transaction, job, JobStatus.Completed, error: null, now);
@@ -162,15 +161,13 @@ internal sealed class Redeliveries(SqlDatabase database)
                 );
             return page;
 
-            // A run that has failed since the step began stays failed, because its program is not locked.
-            bool CanQueue(Redelivery delivery) =>
-                delivery.Replaced is not { Status: RunStatus.Failed, Instance: { } instance }
-                || (!delivery.PassesInbox && failing.Contains(instance));
+            bool IsLocked(Redelivery delivery) =>
+                delivery.Replaced is not { Instance: { } instance } run
+                || run is { HasStarted: false, Status: not RunStatus.Failed }
+                || programs.ContainsKey(instance);
 
-            JobOutcomeStatus? OutcomeOf(ExaminedEvent logged) =>
-                !logged.Deliveries.All(CanQueue) ? JobOutcomeStatus.Failed
-                : logged.Deliveries.Length > 0 || sent.Contains(logged.Number) ? JobOutcomeStatus.Succeeded
-                : JobOutcomeStatus.Skipped;
+            static JobOutcomeStatus? OutcomeOf(ExaminedEvent logged) =>
+                logged.Deliveries.Length > 0 ? JobOutcomeStatus.Succeeded : JobOutcomeStatus.Skipped;
         });
 
     private static SqlStatement Insert(SqlTransaction transaction, JobRecord job, RedeliveryScope scope)
@@ -184,20 +181,65 @@ internal sealed class Redeliveries(SqlDatabase database)
         return transaction.Add($"UPDATE iridium_job SET definition = {definition} WHERE id = {job.Id}");
     }
 
-    /// <summary>Marks runs as retried, and closes their failures.</summary>
-    private static void Replace(SqlTransaction transaction, long tenant, PastRun[] runs, List<LockedProgram> programs)
+    /// <summary>Locks the programs whose runs a job's next step can replace.</summary>
+    private static async ValueTask<Dictionary<long, ProgramRecord>> LockProgramsAsync(
+        SqlTransaction transaction,
+        RedeliveryScope scope,
+        JobRecord job,
+        int limit
+    )
     {
-        long[] numbers = [.. runs.Select(run => run.Number)];
+        if (scope.LastRun == 0)
+            return [];
+        List<long> instances = await transaction.QueryAsync<long>(
+            $"""
+            SELECT DISTINCT r.instance
+            FROM (SELECT e.tenant, e.number {EventsOf(scope, PositionOf(job))} {EventQueries.InOrder} LIMIT {limit}) e
+            CROSS JOIN iridium_run r {Db.Index("iridium_run_event")}
+            WHERE r.tenant = e.tenant AND r.event = e.number AND {Db.Unindexed("r.deployment")} = {scope.Deployment}
+                AND +r.instance IS NOT NULL AND {Db.Unindexed("r.status")} IN ('failed', 'cancelled', 'dismissed')
+            """
+        );
+        List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, instances);
+        return locked.ToDictionary(program => program.Instance, program => program.Record);
+    }
+
+    /// <summary>Adds a page's deliveries to the inbox, and closes the runs that they replace.</summary>
+    private static void Queue(
+        SqlTransaction transaction,
+        long tenant,
+        List<ExaminedEvent> page,
+        Dictionary<long, ProgramRecord> programs,
+        DateTimeOffset now
+    )
+    {
+        PastRun[] replaced = [.. page.SelectMany(one => one.Deliveries).Select(one => one.Replaced).OfType<PastRun>()];
+        long[] numbers = [.. replaced.Where(run => run.Status != RunStatus.Succeeded).Select(run => run.Number)];
         transaction.Add(
             $"UPDATE iridium_run SET status = 'retried' WHERE tenant = {Db.Hidden(tenant)} AND number IN {numbers}"
         );
-        foreach (ProgramRecord program in programs.Select(one => one.Record))
+        foreach (
+            PastRun failed in replaced.Where(run => run.Status == RunStatus.Failed).DistinctBy(run => run.Instance)
+        )
         {
-            int failures = runs.Count(run => run.Status == RunStatus.Failed && run.Instance == program.Instance);
-            long closed = program.DismissedFailures + Math.Min(failures, program.OpenFailures);
-            CatalogState upToThem = program.State with { UnobservedFailures = closed };
-            if (closed > program.DismissedFailures)
-                CatalogTable.Dismiss(transaction, program with { State = upToThem });
+            ProgramRecord program = programs[failed.Instance!.Value];
+            RunRepairs.Release(transaction, program);
+            // The event that has been first is about to be second, where no commit would end its long pause.
+            if (program.Holder is not null && !EventNames.IsOwnName(failed.Program))
+                InboxTable.Wake(transaction, program.Id);
+        }
+        foreach (ExaminedEvent logged in page)
+        {
+            DateTimeOffset at = logged.Deliveries.Any(one => one.KeepsPlace) ? logged.PublishedAt : now;
+            foreach (Redelivery delivery in logged.Deliveries)
+            {
+                var routed = new RoutedEvent(tenant, $"{logged.Number}", logged.Header, at)
+                {
+                    Position = delivery.KeepsPlace ? delivery.Replaced!.NextPosition - 1 : null,
+                    IsRedelivered = delivery.Replaced is not null,
+                };
+                EventRouter.Add(transaction, routed, delivery.Route, logged.Routing);
+            }
         }
     }
 
@@ -207,9 +249,17 @@ internal sealed class Redeliveries(SqlDatabase database)
         {
             Since = scope.Since,
             Subject = scope.Subject,
+            Id = scope.Event,
             After = after,
         };
-        return $"{EventQueries.Logged(scope.Tenant, query)} AND +e.number <= {scope.LastEvent}";
+        SqlText ofRun = $"""
+            AND e.number = (SELECT event FROM iridium_run
+                WHERE tenant = {TenantTable.IdOf(scope.Tenant)} AND number = {scope.Run})
+            """;
+        return $"""
+            {EventQueries.Logged(scope.Tenant, query)} AND +e.number <= {scope.LastEvent}
+                {SqlText.If(scope.Run is not null, ofRun)}
+            """;
     }
 
     private static PastRun ReadRun(SqlRow row)
@@ -221,11 +271,9 @@ internal sealed class Redeliveries(SqlDatabase database)
         RunStatus status = row.Named<RunStatus>("status");
         return new PastRun(row.Long("number"), row.Text("program"), row.Text("handler"), status, hasStarted)
         {
-            Key = row.Long("key"),
             Instance = row.LongOrNull("instance"),
-            PrecedesWaiting = row.Bool("precedes_waiting"),
-            FollowsWaiting = row.Bool("has_waiting") && !row.Bool("precedes_waiting"),
-            OpenFailures = row.LongOrNull("open_failures") ?? 0,
+            HoldsEvents = status == RunStatus.Failed && row.Bool("holds_events"),
+            NextPosition = row.LongOrNull("next_position"),
         };
     }
 
@@ -253,21 +301,14 @@ internal sealed class Redeliveries(SqlDatabase database)
         if (found.Rows is not [var subscriber])
             throw new ProgramSuspendedException($"The deployment '{scope.Deployment}' has been disabled or deleted.");
         long[] numbers = [.. page.Select(logged => logged.Number)];
-        SqlText waiting = $"""
-            SELECT 1 FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
-            WHERE n.tenant = r.tenant AND n.target = r.program AND n.kind = 'event'
-            """;
         List<(long Event, PastRun Run)> rows = await transaction.QueryAsync(
             $"""
-            SELECT event, number, program, handler, status, key, instance, cause, outcome,
-                (status = 'failed' AND EXISTS ({waiting} AND n.event >= r.event)) AS precedes_waiting,
-                (status = 'failed' AND EXISTS ({waiting})) AS has_waiting,
-                CASE WHEN status = 'failed' THEN (SELECT p.unobserved_failures - p.dismissed_failures
-                    FROM iridium_program p WHERE p.instance = r.instance AND p.ended_at IS NULL) END AS open_failures
+            SELECT event, number, program, handler, status, instance, cause, outcome, holds_events,
+                CASE WHEN holds_events THEN (SELECT n.position FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
+                    WHERE n.tenant = r.tenant AND n.target = r.program AND n.kind = 'event' AND n.event >= r.event
+                    ORDER BY n.position, n.number LIMIT 1) END AS next_position
             FROM iridium_run r {Db.Index("iridium_run_event")}
-            WHERE tenant = {tenant} AND event IN {numbers} AND {Db.Unindexed(
-                "deployment"
-            )} = {scope.Deployment}
+            WHERE tenant = {tenant} AND event IN {numbers} AND {Db.Unindexed("deployment")} = {scope.Deployment}
                 AND status <> 'retried' AND handler IS NOT NULL
             ORDER BY event, number
             """,
@@ -278,15 +319,14 @@ internal sealed class Redeliveries(SqlDatabase database)
             ? await ScheduleTable.ReadStoredAsync(transaction, tenant, scope.Deployment)
             : [];
         long salt = database.Environment.NewAscendingId();
-        page = page.ConvertAll(logged =>
+        return page.ConvertAll(logged =>
             logged with
             {
-                Deliveries = RedeliveryRules.Choose(Route(logged.Header), [.. runs[logged.Number]], scope.LastFailed),
+                Deliveries = RedeliveryRules.Choose(Route(logged.Header), [.. runs[logged.Number]], scope),
                 WasHandled = runs[logged.Number].Any(run => run.HasStarted),
                 Routing = subscriber.Routing,
             }
         );
-        return RedeliveryRules.MarkPassing(page);
 
         EventRoute[] Route(StoredEvent logged) =>
             scope.FormerPatterns.Any(pattern => EventNames.Matches(pattern, logged.Type))

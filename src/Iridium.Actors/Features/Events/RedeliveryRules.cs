@@ -1,101 +1,38 @@
-using Iridium.Actors.Features.Schedules;
-using Iridium.Palladium.Code;
-
 namespace Iridium.Actors.Features.Events;
 
 /// <summary>A run that a deployment has for a logged event, and that no other has replaced.</summary>
 /// <param name="HasStarted">Whether its handler may have had an effect.</param>
 internal sealed record PastRun(long Number, string Program, string Handler, RunStatus Status, bool HasStarted)
 {
-    public long Key { get; init; }
-
     public long? Instance { get; init; }
 
-    /// <summary>Whether it has failed, and later events wait for its instance.</summary>
-    public bool PrecedesWaiting { get; init; }
+    /// <summary>Whether it has failed, and holds the events and timers of its instance.</summary>
+    public bool HoldsEvents { get; init; }
 
-    /// <summary>Whether it has failed, and only earlier events wait for its instance.</summary>
-    public bool FollowsWaiting { get; init; }
-
-    /// <summary>If it has failed and its instance has not ended, how many open failures that has.</summary>
-    public long OpenFailures { get; init; }
+    /// <summary>The position of the first event that it holds, and that is not older than its own.</summary>
+    public long? NextPosition { get; init; }
 }
 
 /// <summary>A delivery of a logged event to one handler.</summary>
 /// <param name="Replaced">The run whose place it takes; null if the deployment has missed the event.</param>
 internal sealed record Redelivery(EventRoute Route, PastRun? Replaced)
 {
-    /// <summary>Whether it must pass a failure or the events that it holds, which a row in the inbox cannot.</summary>
-    public bool PassesInbox { get; init; }
-
-    /// <summary>Whether it closes a failure that can hold timers. Those must still wait for the event.</summary>
-    public bool KeepsTime => !Route.IsPlain && Replaced is { OpenFailures: > 0 };
+    /// <summary>Whether it closes a failure that holds events and timers. Those must still come after it.</summary>
+    public bool KeepsPlace => Replaced is { HoldsEvents: true } && Replaced.Program == Route.Target;
 }
 
 /// <summary>Decides which handlers get a logged event. It is pure.</summary>
 internal static class RedeliveryRules
 {
-    /// <summary>Returns the handler of a name, or the only one that has not had the event, or null.</summary>
-    /// <param name="runs">The runs that the deployment has for the event.</param>
-    public static string? FindSuccessor(
-        string function,
-        Handler[] handlers,
-        IReadOnlyList<RunCause> runs,
-        ScheduleState[] schedules
-    )
-    {
-        if (runs.Count == 0 || handlers.Any(one => one.Function == function))
-            return function;
-        // All schedules have one type of event, so the type would also match an unrelated one.
-        if (runs[0].EventType == EventNames.ScheduleType)
-        {
-            string? renamed = ScheduleState.FindName(schedules, function);
-            return handlers.Any(one => one.Function == renamed) ? renamed : null;
-        }
-        IEnumerable<string> subscribed =
-            from one in handlers
-            where EventNames.Matches(one.Pattern, runs[0].EventType)
-            select one.Function;
-        return subscribed.Except(runs.Select(run => run.Function)).ToArray() is [var only] ? only : null;
-    }
-
-    /// <summary>Marks the deliveries that pass the inbox, in a page that is in the log's order.</summary>
-    /// <remarks>
-    /// A failed serial event stays ahead of the events that it holds. It also passes the failures that stay open, which
-    /// would hold it. But it waits for those to be closed if it would otherwise overtake an earlier event.
-    /// </remarks>
-    public static List<ExaminedEvent> MarkPassing(List<ExaminedEvent> page)
-    {
-        ILookup<long?, PastRun> closed = page.SelectMany(logged => logged.Deliveries)
-            .Select(delivery => delivery.Replaced!)
-            .Where(run => run is { Status: RunStatus.Failed })
-            .ToLookup(run => run.Instance);
-        HashSet<string> queuedTargets = [];
-        List<ExaminedEvent> marked = [];
-        foreach (ExaminedEvent logged in page)
-        {
-            Redelivery[] deliveries = [.. logged.Deliveries.Select(one => one with { PassesInbox = Passes(one) })];
-            queuedTargets.UnionWith(deliveries.Where(one => !one.PassesInbox).Select(one => one.Route.Target));
-            marked.Add(logged with { Deliveries = deliveries });
-        }
-        return marked;
-
-        bool Passes(Redelivery delivery)
-        {
-            if (delivery is not { Route: { IsSerial: true, IsPlain: false }, Replaced: { } run })
-                return false;
-            bool leavesFailures = run.OpenFailures > closed[run.Instance].Count();
-            bool followsEarlier = run.FollowsWaiting || queuedTargets.Contains(delivery.Route.Target);
-            return run.PrecedesWaiting || (leavesFailures && !followsEarlier);
-        }
-    }
-
     /// <param name="wanted">The handlers that would get a new event.</param>
-    /// <param name="lastFailed">The highest number of a failed run that starts anew; 0 for none.</param>
-    public static Redelivery[] Choose(EventRoute[] wanted, PastRun[] runs, long lastFailed)
+    public static Redelivery[] Choose(EventRoute[] wanted, PastRun[] runs, RedeliveryScope scope)
     {
         if (runs.Length == 0)
-            return [.. wanted.Select(route => new Redelivery(route, Replaced: null))];
+            return scope.Run is null ? [.. wanted.Select(route => new Redelivery(route, Replaced: null))] : [];
+        // A run that has succeeded keeps that status when it is repeated.
+        runs = Array.FindAll(runs, run => run.Status != RunStatus.Succeeded || !WasRepeated(run));
+        // While one handler needs a repair, or is being repaired, the others do not repeat their effects.
+        bool repeatsAll = scope.Event is not null && runs.All(run => IsDone(run) && run.Number <= scope.LastRun);
         HashSet<string> served = [.. runs.Where(run => !IsOpen(run)).Select(run => run.Handler)];
         // If a handler that has had the event is gone, any other name can be that handler, as after a rollback.
         bool mayRepeat = !served.All(IsWanted);
@@ -125,8 +62,17 @@ internal static class RedeliveryRules
         bool IsWanted(string handler) => wanted.Any(route => route.Function == handler);
 
         bool IsOpen(PastRun run) =>
-            run is { Status: RunStatus.Skipped or RunStatus.Cancelled, HasStarted: false }
-            || (run.Status == RunStatus.Failed && run.Number <= lastFailed);
+            (scope.Run ?? run.Number) == run.Number
+            && (
+                run is { Status: RunStatus.Skipped or RunStatus.Cancelled, HasStarted: false }
+                || (run.Status is RunStatus.Failed or RunStatus.Cancelled && run.Number <= scope.LastRun)
+                || (repeatsAll && scope.Run is null)
+            );
+
+        bool WasRepeated(PastRun run) => runs.Any(other => other.Number > run.Number && other.Handler == run.Handler);
+
+        static bool IsDone(PastRun run) =>
+            run.Status is RunStatus.Succeeded or RunStatus.Dismissed or RunStatus.Skipped;
 
         // A rename skips the run of a waiting event, and adds one for the new name.
         bool WasRerouted(PastRun run) =>

@@ -13,7 +13,11 @@ internal sealed record Subscriber(string Deployment, int Version, Handler[] Hand
     /// <summary>Says from which version a row has its handler. One that must be routed again names none.</summary>
     public EventMark MarkOf(InboxRow row)
     {
-        var mark = new EventMark(row.Position, row.IsSerial) { PublishedAt = row.PublishedAt };
+        var mark = new EventMark(row.Position, row.IsSerial)
+        {
+            PublishedAt = row.PublishedAt,
+            IsRedelivered = row.IsRedelivered,
+        };
         if (row.Routing != Routing)
             return mark;
         return mark with { Version = row.PinnedVersion ?? Version, Handlers = row.PinnedVersion is null ? Routing : 0 };

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Runs;
 
 namespace Iridium.Actors.Features.Failures;
 
@@ -38,26 +39,35 @@ internal sealed class FailureInbox(SqlDatabase database)
         transaction.Add(
             $"""
             INSERT INTO iridium_occurrence
-                (tenant, origin, instance, version, failed_at, times, type, place, message, ordinal, depth)
+                (tenant, origin, instance, version, failed_at, times, type, place, message, run, depth)
             SELECT tenant, origin, instance, {failure.Version}, {failure.At}, {failure.Count}, {failure.Type:encoded},
-                {failure.Place.ToString():encoded}, {failure.Message:encoded}, {failure.Open?.Ordinal},
+                {failure.Place.ToString():encoded}, {failure.Message:encoded}, {failure.Open?.Run},
                 {(long?)failure.Open?.Depth}
             FROM iridium_program WHERE instance = {instance}
             """
         );
 
     /// <summary>An archive has no groups. Without one, a deployment that arrives failing would never recover.</summary>
-    public static void AppendImported(SqlTransaction transaction, long tenant) =>
+    public static void AppendImported(SqlTransaction transaction, long tenant)
+    {
+        transaction.Add(
+            $"""
+            UPDATE iridium_program AS p SET status = 'failing'
+            WHERE tenant = {tenant} AND status IN ('idle', 'waiting') AND {RunRepairs.HasFailed($"p.instance")}
+            """
+        );
         transaction.Add(
             $"""
             INSERT INTO iridium_occurrence
-                (tenant, origin, instance, version, failed_at, times, type, place, message, ordinal, depth)
+                (tenant, origin, instance, version, failed_at, times, type, place, message, run, depth)
             SELECT p.tenant, p.origin, p.instance, (SELECT o.version FROM iridium_origin o WHERE o.id = p.origin),
                 {Db.Now}, 1, {FailureGroup.Other:encoded}, {SourceLocation.Unknown.ToString():encoded},
-                {"It was open when its program was imported.":encoded}, p.unobserved_failures, 0
-            FROM iridium_program p WHERE p.tenant = {tenant} AND {HealthSweep.IsOpen($"p.unobserved_failures")}
+                {"It was open when its program was imported.":encoded}, r.key, 0
+            FROM iridium_run r {Db.Index("iridium_run_group")} CROSS JOIN iridium_program p
+            WHERE r.tenant = {tenant} AND r.status = 'failed' AND p.instance = r.instance
             """
         );
+    }
 
     /// <summary>Groups what a tenant's programs have committed so far. It writes only if there is something.</summary>
     public async Task DrainAsync(string tenant)
@@ -89,7 +99,7 @@ internal sealed class FailureInbox(SqlDatabase database)
             SELECT c.id, c.instance, (SELECT p.name FROM iridium_program p WHERE p.instance = c.instance) AS program,
                 (SELECT o.deployment FROM iridium_origin o
                     WHERE o.id = c.origin AND o.deleted_by IS NULL) AS deployment,
-                c.type, c.place, c.version, c.failed_at, c.message, c.times, c.ordinal, c.depth
+                c.type, c.place, c.version, c.failed_at, c.message, c.times, c.run, c.depth
             FROM iridium_occurrence c WHERE c.tenant = {tenant} ORDER BY c.id LIMIT {PageSize}
             """,
             ReadEntry
@@ -102,6 +112,15 @@ internal sealed class FailureInbox(SqlDatabase database)
         Entry[] admitted = [.. entries.Rows.Where(entry => entry.Deployment is not null).Select(Admit)];
         foreach (IGrouping<string, Entry> same in admitted.GroupBy(entry => entry.Group))
             Add(transaction, tenant, same.Key, [.. same]);
+        foreach (Entry entry in admitted.Where(entry => entry.Failure.Open is not null))
+        {
+            // Whoever has locked the run is closing it, and may be waiting for another one that this has locked.
+            SqlText run = $"""
+                FROM iridium_run WHERE tenant = {tenant} AND program = {entry.Program}
+                    AND key = {entry.Failure.Open!.Run} AND retry = 0 {Db.SkipLocked}
+                """;
+            transaction.Add($"UPDATE iridium_run SET failure_group = {entry.Group} WHERE {Db.Rows(run)}");
+        }
         long[] ids = [.. entries.Rows.Select(entry => entry.Id)];
         transaction.Add($"DELETE FROM iridium_occurrence WHERE tenant = {tenant} AND id IN {ids}");
         return ids.Length == PageSize;
@@ -153,14 +172,10 @@ internal sealed class FailureInbox(SqlDatabase database)
             FailureTable.Count(transaction, tenant, id, minute.Key.End, minutes: 1, minute.Key.Version, times);
         }
         LabelTable.AddToFailureGroup(transaction, id, [.. entries.Select(entry => entry.Instance).Distinct()]);
-        Entry[] open = Array.FindAll(entries, entry => entry is { Failure.Open: not null, Deployment: not "" });
-        foreach (IGrouping<long, long> ofProgram in open.GroupBy(one => one.Instance, one => one.Failure.Open!.Ordinal))
-            LabelTable.SetOrdinal(transaction, id, ofProgram.Key, ofProgram.Max());
-        if (open.MinBy(entry => entry.Failure.Open!.Depth) is { Failure.Open: { } first } opener)
+        if (last.Deployment is not "" && entries.Min(entry => entry.Failure.Open?.Depth) is { } depth)
             transaction.Add(
                 $"""
-                UPDATE iridium_failure SET health = 'opened', open_instance = {opener.Instance},
-                    open_ordinal = {first.Ordinal}, depth = {first.Depth}
+                UPDATE iridium_failure SET health = 'opened', depth = {depth}
                 WHERE {isGroup} AND {Db.Unindexed("health")} = 'closed'
                 """
             );
@@ -183,7 +198,7 @@ internal sealed class FailureInbox(SqlDatabase database)
             )
             {
                 Count = row.Long("times"),
-                Open = row.LongOrNull("ordinal") is { } ordinal ? new OpenFailure(ordinal, row.Int("depth")) : null,
+                Open = row.LongOrNull("run") is { } run ? new OpenFailure(run, row.Int("depth")) : null,
             }
         );
 

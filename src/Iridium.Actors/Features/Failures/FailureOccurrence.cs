@@ -3,9 +3,9 @@ using Iridium.Palladium.Errors;
 namespace Iridium.Actors.Features.Failures;
 
 /// <summary>A failure that no caller has seen.</summary>
-/// <param name="Ordinal">It is closed when its program has this many dismissed failures.</param>
+/// <param name="Run">The key of its run.</param>
 /// <param name="Depth">How many events in a row have caused it.</param>
-internal sealed record OpenFailure(long Ordinal, int Depth);
+internal sealed record OpenFailure(long Run, int Depth);
 
 /// <summary>Failures of one program that belong to the same group, and are stored by the same commit.</summary>
 /// <param name="At">When the last of them happened.</param>
@@ -25,7 +25,7 @@ internal sealed record FailureOccurrence(
 
     public long Count { get; init; } = 1;
 
-    /// <summary>The latest of them that no caller has seen; null if there is none.</summary>
+    /// <summary>Null unless it is a single failure that no caller has seen.</summary>
     public OpenFailure? Open { get; init; }
 
     public static FailureOccurrence Of(ProgramFailure failure, int version, DateTimeOffset at) =>

@@ -3,7 +3,6 @@ using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Events;
 using Iridium.Actors.Features.Pauses;
-using Iridium.Actors.Features.Runs;
 using Iridium.Runtime.Failures;
 using Microsoft.Extensions.Logging;
 
@@ -17,8 +16,8 @@ namespace Iridium.Actors.Features.Failures;
 /// neither a crash nor a second sweeping node can lose or repeat one.
 /// </para>
 /// <para>
-/// Dismissals, retries, ends and deletions all close failures, and none of them tells the group. It remembers one open
-/// failure instead, so a pass reads one program for each announced group, however many have failed.
+/// A group has an open failure while a failed run names it. A failed run that has no group yet keeps all groups of its
+/// deployment open, so <c>recovered</c> is never published while the deployment has one.
 /// </para>
 /// <para>
 /// A failure of top-level code is open while an event waits for that code. Each attempt replaces the instance, so the
@@ -33,21 +32,10 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
     /// <summary>A tenant can have a thousand groups that keep changing, and the others must not wait.</summary>
     private const int MaxChangesOfTenant = 16;
 
-    /// <summary>The condition that the failure which a group <c>f</c> remembers has been closed.</summary>
-    private static readonly SqlText MayBeClosed = $"""
-        (SELECT 1 FROM iridium_program p WHERE p.instance = f.open_instance AND {IsOpen($"f.open_ordinal")}) IS NULL
-            AND (SELECT 1 FROM iridium_run r {Db.Index("iridium_run_event")}
-                WHERE r.tenant = f.tenant AND r.event = f.open_event AND {Db.Unindexed("r.deployment")} = f.deployment
-                    AND {Db.Unindexed("r.status")} = 'queued' LIMIT 1) IS NULL
-        """;
-
     /// <summary>A condition on a group <c>f</c>, which unlike its health does not wait for the next pass.</summary>
-    public static readonly SqlText HasOpenFailure = $"""
-        CASE WHEN f.health = 'closed' THEN FALSE WHEN NOT ({MayBeClosed}) THEN TRUE ELSE EXISTS (
-            SELECT 1 FROM iridium_label l {Db.Index("iridium_label_term")} CROSS JOIN iridium_program p
-            WHERE l.kind = 'failure_group' AND l.term = {Db.Utf8("f.id")} AND l.tenant = f.tenant
-                AND p.instance = l.instance AND {IsOpen($"l.ordinal")}) END
-        """;
+    public static readonly SqlText HasOpenFailure = $"(f.health <> 'closed' AND {HasRunIn($"f.id")})";
+
+    private static readonly SqlText StaysOpen = HasRunIn($"f.id, ''");
 
     /// <summary>The first event that waits for a program <c>p</c> whose top-level code has failed, or null.</summary>
     private static readonly SqlText StrandedEvent = $"""
@@ -68,8 +56,6 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
         long Depth,
         long? OpenEvent
     );
-
-    private sealed record Member(long Instance, long Ordinal);
 
     private sealed record Usage(long StoredBytes, long MaxStoredBytes);
 
@@ -104,14 +90,6 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
         static bool IsUngrouped(Work work) => work.Kind == "ungrouped";
     }
 
-    /// <summary>Returns the condition that a failure of a program <c>p</c> is open.</summary>
-    /// <remarks>The end of a program closes its failures, unless the run of an event still waits for a retry.</remarks>
-    public static SqlText IsOpen(SqlText ordinal) =>
-        $"""
-            p.dismissed_failures < {ordinal} AND {ordinal} <= p.unobserved_failures
-                AND (p.ended_at IS NULL OR {RunTable.HasFailedEvent})
-            """;
-
     /// <summary>Opens a group if an event waits for the top-level code of one of its new programs.</summary>
     public static void OpenIfEventWaits(SqlTransaction transaction, SqlText isGroup, long[] instances)
     {
@@ -123,6 +101,17 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
             """
         );
     }
+
+    /// <summary>Returns the condition that a failed run, or the event that it remembers, keeps a group open.</summary>
+    private static SqlText HasRunIn(SqlText groups) =>
+        $"""
+            ((SELECT 1 FROM iridium_run r {Db.Index("iridium_run_group")}
+                WHERE r.tenant = f.tenant AND r.deployment = f.deployment AND r.failure_group IN ({groups})
+                    AND r.status = 'failed' LIMIT 1) IS NOT NULL
+            OR (SELECT 1 FROM iridium_run r {Db.Index("iridium_run_event")}
+                WHERE r.tenant = f.tenant AND r.event = f.open_event AND {Db.Unindexed("r.deployment")} = f.deployment
+                    AND {Db.Unindexed("r.status")} = 'queued' LIMIT 1) IS NOT NULL)
+            """;
 
     private SqlText IsNearlyFull(DateTimeOffset now) =>
         $"""
@@ -137,7 +126,7 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
     public SqlText Sweepable(DateTimeOffset now) =>
         $"""
             SELECT f.health AS kind, f.tenant, f.number FROM iridium_failure f {Db.Index("iridium_failure_last")}
-            WHERE f.health IN ('opened', 'announced') AND (f.health = 'opened' OR {MayBeClosed})
+            WHERE f.health IN ('opened', 'announced') AND (f.health = 'opened' OR NOT {StaysOpen})
                 AND NOT {PauseTable.IsFrozen($"f.tenant")}
             UNION ALL SELECT 'ungrouped', id, NULL FROM ({FailureInbox.Tenants}) ungrouped
             UNION ALL SELECT 'full', t.id, NULL FROM iridium_tenant t
@@ -224,24 +213,15 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
             string type = ColumnCodec.DecodeText(group.Type);
             return (true, HealthEvents.Failing(group.Deployment, group.Id, type, place, depth));
         }
-        if (await FindOpenAsync(transaction, tenant, group.Id) is { } other)
-        {
-            Set($"open_instance = {other.Instance}, open_ordinal = {other.Ordinal}");
-            return (true, null);
-        }
         if (await FindStrandedAsync(transaction, tenant, group.Id) is { } stranded)
         {
             Set($"open_event = {stranded}");
             return (true, null);
         }
         // This is read last, so it sees each failure that was committed before the group's last one was closed.
-        SqlText ungrouped = $"""
-            SELECT 1 FROM iridium_occurrence c JOIN iridium_origin o ON o.id = c.origin
-            WHERE c.tenant = {tenant} AND c.ordinal IS NOT NULL AND o.deployment = {group.Deployment} LIMIT 1
-            """;
-        if (await transaction.FindAsync<bool>(ungrouped))
+        if (await transaction.FindAsync<bool>($"SELECT TRUE FROM iridium_failure f WHERE {isGroup} AND {StaysOpen}"))
             return (false, null);
-        Set($"health = 'closed', open_instance = NULL, open_ordinal = NULL, open_event = NULL, depth = NULL");
+        Set($"health = 'closed', open_event = NULL, depth = NULL");
         return (true, await StallSweep.FindRecoveryAsync(transaction, tenant, group.Deployment, (int)group.Depth));
 
         void Set(SqlText columns) => transaction.Add($"UPDATE iridium_failure SET {columns} WHERE {isGroup}");
@@ -265,18 +245,6 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
             WHERE {LabelTable.IsInGroup(group)} AND l.tenant = {tenant}
                 AND p.instance = l.instance AND {StrandedEvent} IS NOT NULL
             LIMIT 1
-            """
-        );
-
-    /// <remarks>A batch works in the order of names, so the last one stays open longest.</remarks>
-    private static ValueTask<Member?> FindOpenAsync(SqlTransaction transaction, long tenant, string group) =>
-        transaction.FindAsync<Member>(
-            $"""
-            SELECT l.instance, l.ordinal
-            FROM iridium_label l {Db.Index("iridium_label_term")} CROSS JOIN iridium_program p
-            WHERE {LabelTable.IsInGroup(group)} AND l.tenant = {tenant}
-                AND l.ordinal IS NOT NULL AND p.instance = l.instance AND {IsOpen($"l.ordinal")}
-            ORDER BY l.name DESC LIMIT 1
             """
         );
 }

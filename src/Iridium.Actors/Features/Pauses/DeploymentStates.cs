@@ -142,8 +142,7 @@ internal sealed class DeploymentStates(SqlDatabase database)
                 pause.Deployment
             )} CROSS JOIN iridium_program p
             WHERE r.tenant = {pause.Tenant} AND r.status = 'failed' AND r.status <> 'succeeded'
-                AND r.deployment = {pause.Deployment} AND +r.event IS NOT NULL AND p.instance = r.instance
-                AND p.unobserved_failures > p.dismissed_failures LIMIT {Page}
+                AND r.deployment = {pause.Deployment} AND p.instance = r.instance LIMIT {Page}
             """
         );
         if (page.Count == 0)
@@ -154,7 +153,7 @@ internal sealed class DeploymentStates(SqlDatabase database)
         List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, page.Distinct());
         if (!await ExistsAsync(transaction, pause))
             return false;
-        programs.ForEach(program => CatalogTable.Dismiss(transaction, program.Record));
+        programs.ForEach(program => RunRepairs.Dismiss(transaction, program.Record));
         return true;
     }
 
@@ -180,7 +179,7 @@ internal sealed class DeploymentStates(SqlDatabase database)
         transaction.Add(
             $"""
             UPDATE iridium_program SET epoch = {database.Environment.NewAscendingId()}, status = 'terminated',
-                ended_at = {now}, detail = {WasDisabled:encoded}, dismissed_failures = unobserved_failures,
+                ended_at = {now}, detail = {WasDisabled:encoded},
                 owner = NULL, wake_at = NULL, waits_at = NULL, tasks = NULL, reserved_until = NULL
             WHERE instance IN {instances}
             """

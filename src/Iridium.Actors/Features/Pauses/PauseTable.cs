@@ -2,6 +2,7 @@ using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Archives;
 using Iridium.Actors.Features.Events;
+using Iridium.Actors.Features.Runs;
 
 namespace Iridium.Actors.Features.Pauses;
 
@@ -134,7 +135,7 @@ internal sealed class PauseTable(SqlDatabase database)
                 UPDATE iridium_program SET epoch = {NewId()}, owner = NULL,
                     wake_at = CASE WHEN owner IS NULL THEN wake_at ELSE {now} END,
                     status = CASE WHEN status <> 'running' THEN status
-                        WHEN unobserved_failures > dismissed_failures THEN 'failing'
+                        WHEN {RunRepairs.HasFailed($"iridium_program.instance")} THEN 'failing'
                         ELSE 'idle' END
                 WHERE instance IN {instances}
                 """

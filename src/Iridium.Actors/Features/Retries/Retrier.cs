@@ -6,6 +6,7 @@ using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Features.Debugger;
 using Iridium.Actors.Features.Pauses;
 using Iridium.Runtime.Retries;
+using Iridium.Runtime.Runs;
 
 namespace Iridium.Actors.Features.Retries;
 
@@ -97,21 +98,6 @@ internal sealed class Retrier(
         throw RetryRules.Reject(program.Id, RetryRejection.ProgramContinued, "it keeps changing");
     }
 
-    /// <summary>Finds a failed call, so that it can be sent again.</summary>
-    /// <exception cref="RetryRejectedException">There is none.</exception>
-    public async Task<RetryVerdict.Found> FindAsync(ProgramRecord program, RetryOptions options)
-    {
-        long? run = options.Run;
-        if (options.Call is null)
-            run ??= await store.Runs.FindOldestFailedAsync(program.Instance).ConfigureAwait(false);
-        var order = new RetryOrder(RetryMode.Again, options.Call?.Key) { Run = run };
-        Trial trial = await TryAsync(program, order).ConfigureAwait(false);
-        RetryVerdict.Found found = trial.Verdict as RetryVerdict.Found ?? throw FailureOf(trial);
-        if (await store.Runs.WasRedeliveredAsync(program, found.Run).ConfigureAwait(false))
-            throw RetryRules.Reject(program.Id, RetryRejection.NoFailure, "its event has been delivered again already");
-        return found;
-    }
-
     private static Exception FailureOf(Trial trial) =>
         trial.Verdict is RetryVerdict.Rejected rejected
             ? RetryRules.Reject(trial.Program.Id, rejected.Reason, rejected.Message, rejected.Difference)
@@ -192,6 +178,12 @@ internal sealed class Retrier(
         if (!ReferenceEquals(request, trial.Request))
             trial = await AskAsync(program, () => Task.FromResult(request)).ConfigureAwait(false);
         Change change = ChangeOf(trial, trial.Verdict as RetryVerdict.Prepared ?? throw FailureOf(trial));
+        // The commit checks this again. If a redelivery or a dismissal wins, the next attempt ends here.
+        foreach (ProgramRun run in change.Commit.Runs.Where(run => run.Status == RunStatus.Retried))
+        {
+            if (await store.Runs.IsClosedAsync(program, run.Key).ConfigureAwait(false))
+                throw RetryRules.Reject(program.Id, RetryRejection.NoFailure, "its run was redelivered or dismissed");
+        }
         plan.Changes.Add(change);
         return change;
     }
@@ -282,6 +274,8 @@ internal sealed class Retrier(
     private async Task<Trial> TryAsync(ProgramRecord program, RetryOrder order)
     {
         RetryRules.RequireRetryable(program);
+        if (program.OpenFailures > 0 && order is { Call: null, Run: null, IsWaiting: false })
+            order = order with { Run = await store.Runs.FindLatestFailedAsync(program.Instance).ConfigureAwait(false) };
         try
         {
             OfferedVersion? target = await FindTargetAsync(program).ConfigureAwait(false);
@@ -300,7 +294,6 @@ internal sealed class Retrier(
             {
                 LatestDeletion = node.Transmitter.LatestDeletion.Value,
                 ReadOnlyFunctions = host.ReadOnlyNames,
-                PrefersUnobserved = program.OpenFailures > 0,
             };
         }
     }
@@ -376,7 +369,6 @@ internal sealed class Retrier(
             PinsHistory = true,
             WakesCallers = true,
             ReopenedCall = prepared.Summary.Call.Length > 0 ? prepared.Summary.Call : null,
-            ClosesFailure = prepared.Summary.IsUnobserved,
             State = state with
             {
                 Status = StoredStatus.Passivated,

@@ -51,7 +51,7 @@ internal static class RetryRules
             RetryRejection.UpgradeRejected => "Deploy a version that accepts that state, and retry again.",
             RetryRejection.StepWouldRepeat => "If that may happen twice, retry again and choose to repeat the step.",
             RetryRejection.CallerContinued => "Check what the caller has done, and make a new call if one is needed.",
-            _ => "Check what the call has done. Then finish the work with a new call, or dismiss the failure.",
+            _ => "Check what the call has done. Then redeliver its event, make a new call, or dismiss the failure.",
         };
 
     /// <summary>Returns what cannot be true in a worker's answer; null if it can.</summary>
@@ -68,8 +68,6 @@ internal static class RetryRules
                 ?? StepCheck.Check(prepared.Resting)
                 ?? StepCheck.Check(prepared.LinkedImage)
                 ?? StepCheck.Check(prepared.Commit, stored),
-            RetryVerdict.Found found when !AreShort([found.IdempotencyKey]) => TooLong,
-            RetryVerdict.Found found => Check(found.Summary),
             RetryVerdict.Repeated repeated => Check(repeated.Summary),
             RetryVerdict.Rejected rejected when !AreShort([rejected.Message, rejected.Difference ?? ""]) => TooLong,
             _ => null,

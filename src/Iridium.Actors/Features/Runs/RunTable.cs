@@ -61,7 +61,7 @@ internal sealed record RunSelection(
 /// </remarks>
 internal sealed class RunTable(SqlDatabase database)
 {
-    /// <summary>About how many runs of calls and timers a program keeps, apart from those in progress.</summary>
+    /// <summary>About how many runs of calls and timers a program keeps, besides unfinished and failed ones.</summary>
     public const int MaxPerProgram = 1000;
 
     /// <summary>The only reasons for which a skipped run must not be delivered again.</summary>
@@ -73,24 +73,19 @@ internal sealed class RunTable(SqlDatabase database)
     /// <summary>The runs of each status that <see cref="CountOpenAsync"/> reads.</summary>
     public const int MaxCounted = 20_000;
 
+    /// <summary>The stored status of a run that <see cref="ProgramRun.IsObserved"/>.</summary>
+    private const string Raised = "raised";
+
     /// <summary>Pruning reads all runs of a program. Keys are hashes, so one run in this many does it.</summary>
     private const int PruneInterval = 256;
 
     /// <summary>What a list needs from a run <c>r</c>, which is not its packed instance.</summary>
     private static readonly SqlText Columns = $"""
         r.number, r.program, r.key, r.cause, r.status, r.started_at, r.ended_at, r.output_start, r.output_end,
-        r.outcome, r.traceback, r.event, r.due_at, r.target
+        r.outcome, r.traceback, r.event, r.due_at, r.target, r.holds_events
         """;
 
     private static readonly SqlText ByInstance = $"iridium_run {Db.Index("iridium_run_instance")}";
-
-    /// <summary>A condition on a program <c>p</c>: it has an open failure of an event's run.</summary>
-    public static readonly SqlText HasFailedEvent = $"""
-        (p.unobserved_failures > p.dismissed_failures AND EXISTS (
-            SELECT 1 FROM iridium_run f {Db.Index("iridium_run_instance")}
-            WHERE f.tenant = p.tenant AND f.instance = p.instance
-                AND {Db.Unindexed("f.status")} = 'failed' AND +f.event IS NOT NULL))
-        """;
 
     /// <summary>Adds the run of an event at one handler, unless it exists.</summary>
     /// <returns>The condition that finds it.</returns>
@@ -134,18 +129,18 @@ internal sealed class RunTable(SqlDatabase database)
     public static void Write(SqlTransaction transaction, PendingCommit pending, TimeSpan retention)
     {
         (ProgramCommit commit, long instance) = (pending.Commit, pending.Instance);
+        foreach (SqlStatement isOpen in RunRepairs.LockRetried(transaction, commit))
+            transaction.Require(isOpen);
         foreach (AcceptedEvent accepted in commit.AcceptedEvents)
         {
             long key = ProgramRun.KeyOf(accepted.Key);
-            if (accepted.Replaces is { } failed)
-                Retry(transaction, commit.Program, failed, key, accepted.Handler);
-            else if (!commit.Runs.Any(run => run.Key == key))
+            if (!commit.Runs.Any(run => run.Key == key))
                 transaction.Add(Accept(commit.Program, key, accepted.IsNew));
         }
         foreach (ProgramRun run in commit.Runs)
         {
             if (run.Status == RunStatus.Retried)
-                Retry(transaction, commit.Program, run.Key, run.Key);
+                Retry(transaction, commit.Program, run.Key);
             else if (run.IsUpdate)
                 transaction.Add(EndSend(commit.Program, run, retention));
             else if (run.DueAt is not null || run.HandlerRun != 0)
@@ -178,24 +173,14 @@ internal sealed class RunTable(SqlDatabase database)
         );
     }
 
-    /// <summary>Follows a dismissal. A failure that has happened since then keeps them all as they are.</summary>
-    public static void Dismiss(SqlTransaction transaction, long instance) =>
-        transaction.Add(
-            $"""
-            UPDATE {ByInstance} SET status = 'dismissed'
-            WHERE {Owned.By(instance)} AND status = 'failed' AND EXISTS (
-                SELECT 1 FROM iridium_program WHERE instance = {instance} AND dismissed_failures >= unobserved_failures)
-            """
-        );
-
     /// <summary>Finishes the runs of deleted programs' events, and keeps them from being purged with those.</summary>
     public static void Detach(SqlTransaction transaction, long tenant, long[] instances) =>
         transaction.Add(
             $"""
-            UPDATE {ByInstance} SET instance = NULL, {Closed(InstanceDeleted, Db.Now)}
-            WHERE tenant = {Db.Hidden(
-                tenant
-            )} AND instance IN {instances} AND instance IS NOT NULL AND event IS NOT NULL
+            UPDATE {ByInstance} SET instance = CASE WHEN event IS NULL THEN instance END,
+                {Closed(InstanceDeleted, Db.Now)}
+            WHERE tenant = {Db.Hidden(tenant)} AND instance IN {instances} AND instance IS NOT NULL
+                AND (event IS NOT NULL OR {Db.Unindexed("status")} = 'failed')
             """
         );
 
@@ -222,26 +207,18 @@ internal sealed class RunTable(SqlDatabase database)
     public static SqlText OldestOfCalls(long tenant) =>
         $"""
             FROM iridium_run {Db.Index("iridium_run_event")}
-            WHERE tenant = {tenant} AND event IS NULL AND ended_at IS NOT NULL ORDER BY event, number
+            WHERE tenant = {tenant} AND event IS NULL AND ended_at IS NOT NULL AND status <> 'failed'
+            ORDER BY event, number
             """;
 
     /// <summary>Returns when something expires; null if it has not ended, or is kept for ever.</summary>
     public static DateTimeOffset? After(DateTimeOffset? end, TimeSpan retention) =>
         DateTimeOffset.MaxValue - end > retention ? end + retention : null;
 
-    /// <param name="successor">The key of the call that has been sent in its place.</param>
-    public Task MarkRetriedAsync(ProgramRecord program, long key, long successor) =>
-        database.WriteAsync("dismiss", transaction =>
-            ValueTask.FromResult(Retry(transaction, program, key, successor))
-        );
-
-    /// <summary>Returns the key of the failed run that has a program's oldest event; null if there is none.</summary>
-    public Task<long?> FindOldestFailedAsync(long instance) =>
+    /// <summary>Returns the key of a program's latest open failure; null if there is none.</summary>
+    public Task<long?> FindLatestFailedAsync(long instance) =>
         database.FindAsync<long?>(
-            $"""
-            SELECT key FROM {ByInstance} WHERE {Owned.By(instance)} AND status = 'failed' AND handler IS NOT NULL
-            ORDER BY +event, number LIMIT 1
-            """
+            $"SELECT key {RunRepairs.FailedOf($"{instance}")} ORDER BY ended_at DESC, number DESC LIMIT 1"
         );
 
     /// <summary>Returns those of the keys whose latest runs have ended.</summary>
@@ -254,36 +231,22 @@ internal sealed class RunTable(SqlDatabase database)
             row => row.Long("key")
         );
 
-    /// <summary>Returns a deployment's runs for a run's event, unless they were skipped or replaced.</summary>
-    public Task<IReadOnlyList<RunCause>> ListOfSameEventAsync(ProgramRecord program, long key) =>
-        database.QueryAsync(
-            $"""
-            SELECT cause FROM iridium_run {Db.Index("iridium_run_event")}
-            WHERE tenant = {TenantTable.IdOf(program.Id.Tenant)}
-                AND event = (SELECT event FROM iridium_run WHERE {IsOfCall(program, key)} AND retry = 0)
-                AND handler IS NOT NULL
-                AND {Db.Unindexed("deployment")} = {program.Origin.Deployment} AND status NOT IN ('skipped', 'retried')
-            """,
-            row => RunCause.Parser.ParseFrom(row.Bytes("cause"))
-        );
+    /// <summary>Returns whether a run has been redelivered or dismissed. No replay shows that.</summary>
+    public Task<bool> IsClosedAsync(ProgramRecord program, long key) =>
+        database.FindAsync<bool>($"SELECT TRUE WHERE {RunRepairs.IsClosed(program, key)}");
 
-    /// <summary>Returns whether a run has been replaced. After a redelivery or a restore, no replay shows it.</summary>
-    public Task<bool> WasRedeliveredAsync(ProgramRecord program, long key) =>
-        database.FindAsync<bool>(
-            $"SELECT status = 'retried' FROM iridium_run WHERE {IsOfCall(program, key)} ORDER BY retry LIMIT 1"
-        );
+    public async Task<IReadOnlyList<ListedRun>> ListAsync(string tenant, RunSelection query)
+    {
+        string? status = query.Status is { } wanted ? StoredName.Of(wanted) : null;
+        IReadOnlyList<ListedRun> runs = await ListAsync(tenant, query, status).ConfigureAwait(false);
+        if (query.Status != RunStatus.Failed)
+            return runs;
+        // One query for both would sort all failed runs for each page.
+        IReadOnlyList<ListedRun> raised = await ListAsync(tenant, query, Raised).ConfigureAwait(false);
+        return [.. runs.Concat(raised).OrderByDescending(run => run.Number).Take(query.Limit)];
+    }
 
-    /// <summary>Returns whether a run of an event has been replaced in a program's deployment.</summary>
-    public Task<bool> HasRetriedAsync(ProgramId program, long number) =>
-        database.FindAsync<bool>(
-            $"""
-            SELECT TRUE FROM iridium_run {Db.Index("iridium_run_event")}
-            WHERE tenant = {TenantTable.IdOf(program.Tenant)} AND event = {number}
-                AND {Db.Unindexed("deployment")} = {program.Deployment} AND {Db.Unindexed("status")} = 'retried' LIMIT 1
-            """
-        );
-
-    public Task<IReadOnlyList<ListedRun>> ListAsync(string tenant, RunSelection query)
+    private Task<IReadOnlyList<ListedRun>> ListAsync(string tenant, RunSelection query, string? status)
     {
         bool isChosen = query is not { Events: null, Subject: null };
         bool isInOrder = query is { Program: null, EventNumbers: null } && !isChosen;
@@ -319,11 +282,11 @@ internal sealed class RunTable(SqlDatabase database)
                     OR (SELECT {CatalogTable.IsVisible} FROM iridium_program p WHERE p.instance = r.instance))
                 {SqlText.If(query.Program is not null, $"AND r.program = {query.Program}")}
                 {SqlText.If(query.Deployment is not null, $"AND r.deployment = {query.Deployment}")}
-                {SqlText.If(query.Status is not null, $"AND r.status = {query.Status}")}
+                {SqlText.If(status is not null, $"AND r.status = {status}")}
                 {SqlText.If(isChosen, $"AND r.number IN ({chosen})")}
                 {SqlText.If(query.EventNumbers is not null, $"AND r.event IN {query.EventNumbers ?? []}")}
                 {SqlText.If(isByStatus, $"AND r.status <> 'succeeded'")}
-                {SqlText.If(query.HasFailed, $"AND r.status IN ('failed', 'retried', 'dismissed')")}
+                {SqlText.If(query.HasFailed, $"AND r.status IN ('failed', 'raised', 'retried', 'dismissed')")}
             ORDER BY {number} DESC LIMIT {query.Limit}
             """,
             ToListed
@@ -351,17 +314,14 @@ internal sealed class RunTable(SqlDatabase database)
             $"""
             SELECT deployment, status, COUNT(*) AS runs FROM (
                 {Latest(RunStatus.Queued)} UNION ALL {Latest(RunStatus.Waiting)} UNION ALL {Latest(RunStatus.Failed)}
-            ) o WHERE status <> 'failed' OR event IS NOT NULL OR EXISTS (SELECT 1 FROM iridium_program p
-                WHERE p.instance = o.instance AND p.unobserved_failures > p.dismissed_failures)
-            GROUP BY deployment, status
+            ) o GROUP BY deployment, status
             """,
             row => new OpenRuns(row.Text("deployment"), row.Named<RunStatus>("status"), row.Long("runs"))
         );
 
         SqlText Latest(RunStatus status) =>
             $"""
-                SELECT * FROM (SELECT deployment, status, event, instance
-                  FROM iridium_run r {Db.Index("iridium_run_status")}
+                SELECT * FROM (SELECT deployment, status FROM iridium_run r {Db.Index("iridium_run_status")}
                     WHERE tenant = {TenantTable.IdOf(tenant)} AND status = {status} AND status <> 'succeeded'
                         ORDER BY number DESC LIMIT {MaxCounted:literal}) latest
                 """;
@@ -390,7 +350,7 @@ internal sealed class RunTable(SqlDatabase database)
                 outcome = CASE WHEN ended_at IS NULL THEN {reason:encoded} ELSE outcome END
             """;
 
-    private static SqlText IsOfCall(ProgramRecord program, long key) =>
+    public static SqlText IsOfCall(ProgramRecord program, long key) =>
         $"tenant = {TenantTable.IdOf(program.Id.Tenant)} AND program = {program.Id.Name} AND key = {key}";
 
     /// <summary>Records that an event has left the inbox, although its handler has not started with that.</summary>
@@ -406,13 +366,7 @@ internal sealed class RunTable(SqlDatabase database)
     }
 
     /// <summary>Makes room for the run that continues a call, and gives that run the call's event.</summary>
-    private static SqlStatement Retry(
-        SqlTransaction transaction,
-        ProgramRecord program,
-        long key,
-        long successor,
-        string? handler = null
-    )
+    private static void Retry(SqlTransaction transaction, ProgramRecord program, long key)
     {
         SqlText isOfCall = IsOfCall(program, key);
         transaction.Add(
@@ -421,13 +375,13 @@ internal sealed class RunTable(SqlDatabase database)
             WHERE {isOfCall} AND retry = 0 AND ended_at IS NOT NULL
             """
         );
-        return transaction.Add(
+        transaction.Add(
             $"""
             INSERT INTO iridium_run
                 (tenant, deployment, program, key, status, instance, event, handler, subject, started_at, output_start,
                 cause)
-            SELECT tenant, deployment, program, {successor}, 'waiting', {program.Instance}, event,
-                COALESCE({handler}, handler), subject, ended_at, COALESCE(output_end, 0), cause
+            SELECT tenant, deployment, program, key, 'waiting', {program.Instance}, event,
+                handler, subject, ended_at, COALESCE(output_end, 0), cause
             FROM iridium_run WHERE {isOfCall} AND retry > 0 AND event IS NOT NULL ORDER BY retry DESC LIMIT 1
             ON CONFLICT (tenant, program, key, retry)
             DO UPDATE SET event = excluded.event, handler = excluded.handler, expires_at = NULL
@@ -440,7 +394,7 @@ internal sealed class RunTable(SqlDatabase database)
         SqlText calls = $"FROM {ByInstance} WHERE {Owned.By(instance)} AND +event IS NULL";
         transaction.Add(
             $"""
-            DELETE {calls} AND ended_at IS NOT NULL
+            DELETE {calls} AND ended_at IS NOT NULL AND status <> 'failed'
                 AND +number <= (SELECT number {calls} ORDER BY +number DESC LIMIT 1 OFFSET {MaxPerProgram:literal})
             """
         );
@@ -456,6 +410,7 @@ internal sealed class RunTable(SqlDatabase database)
     /// <remarks>A task no longer has its arguments, so only the report of a run's start sets its cause.</remarks>
     private static SqlText Put(ProgramRecord program, ProgramRun run, TimeSpan retention)
     {
+        string status = run.IsObserved ? Raised : StoredName.Of(run.Status);
         SqlText isStart = $"""
             (r.status = 'queued' OR {run.Cause.EventType.Length > 0} AND r.outcome IS NULL
                 OR {run is { DueAt: null } or { EndedAt: null }} AND r.due_at IS NOT NULL)
@@ -464,13 +419,15 @@ internal sealed class RunTable(SqlDatabase database)
         SqlText shared = SqlText.If(run.HandlerRun != 0, ofHandler, $"CAST(NULL AS BIGINT)");
         return $"""
             INSERT INTO iridium_run AS r (tenant, deployment, program, key, instance, started_at, output_start, cause,
-                status, ended_at, expires_at, output_end, outcome, traceback, event, subject, due_at, target, call)
+                status, ended_at, expires_at, output_end, outcome, traceback, event, subject, due_at, target, call,
+                holds_events)
             VALUES ({TenantTable.IdOf(program.Id.Tenant)}, {program.Origin.Deployment}, {program.Id.Name}, {run.Key},
-                {program.Instance}, {run.StartedAt}, {run.OutputStart}, {run.Cause.ToByteArray()}, {run.Status},
+                {program.Instance}, {run.StartedAt}, {run.OutputStart}, {run.Cause.ToByteArray()}, {status},
                 {run.EndedAt}, CASE WHEN {shared} IS NULL THEN {After(run.EndedAt, retention)} END, {run.OutputEnd},
                 {run.Outcome:encoded}, {run.Traceback:encoded}, {shared}, {run.Subject}, {run.DueAt}, {run.Target},
-                {run.Call})
+                {run.Call}, {run.HoldsEvents})
             ON CONFLICT (tenant, program, key, retry) DO UPDATE SET status = excluded.status,
+                holds_events = excluded.holds_events,
                 ended_at = excluded.ended_at, output_end = excluded.output_end, outcome = excluded.outcome,
                 traceback = excluded.traceback, due_at = excluded.due_at, target = excluded.target,
                 expires_at = CASE WHEN r.event IS NULL THEN {After(run.EndedAt, retention)} END,
@@ -490,7 +447,9 @@ internal sealed class RunTable(SqlDatabase database)
             row.Long("output_start")
         )
         {
-            Status = row.Named<RunStatus>("status"),
+            Status = row.Text("status") == Raised ? RunStatus.Failed : row.Named<RunStatus>("status"),
+            IsObserved = row.Text("status") == Raised,
+            HoldsEvents = row.Bool("holds_events"),
             EndedAt = row.TimeOrNull("ended_at"),
             OutputEnd = row.LongOrNull("output_end"),
             Outcome = row.DecodedOrNull("outcome") ?? "",

@@ -11,6 +11,7 @@ namespace Iridium.AspNetCore.Routes;
 internal sealed record RedeliveryRequest(
     string? Since = null,
     string? Subject = null,
+    string? Event = null,
     bool Again = false,
     int? Rate = null
 );
@@ -89,6 +90,7 @@ internal static class RunRoutes
         {
             Since = request.PastTime(EventRoutes.Since, body.Since),
             Subject = body.Subject,
+            Event = body.Event,
             Again = body.Again,
             Rate = body.Rate,
         };

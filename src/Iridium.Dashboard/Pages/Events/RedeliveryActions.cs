@@ -1,3 +1,4 @@
+using Iridium.Actors.Features.Runs;
 using Iridium.Palladium.Errors;
 using static Iridium.Dashboard.Pages.Parts;
 
@@ -22,7 +23,7 @@ internal static class RedeliveryActions
                 <option value="7d">the last 7 days</option>
                   <option value="30d">the last 30 days</option></select></label>
               <div class="whole"><label class="check"><input type="checkbox" name="again" value="true">Also start
-                failed runs anew</label></div>
+                failed and cancelled runs anew</label></div>
               <button>Deliver…</button>
             </form>
             """;
@@ -42,18 +43,22 @@ internal static class RedeliveryActions
         return CanRedeliver(visit, automation) ? AskButton(link, "Deliver now…", "small") : None;
     }
 
-    /// <summary>Offers to start a subject's failed runs anew, for those that can no longer continue.</summary>
-    public static Html RenderAnewButton(Visit visit, string name, string subject, string style) =>
-        AskButton(
-            visit.Link("try-redeliver", ("name", name), ("subject", subject), ("again", "true")),
-            "Start anew…",
-            style
-        );
+    /// <summary>Offers to start one failed run anew, because it can no longer continue.</summary>
+    public static Html RenderAnewButton(Visit visit, ListedRun run, string style) =>
+        AskButton(visit.Link("try-redeliver", ("name", run.Deployment), ("run", run.Number)), "Start anew…", style);
+
+    /// <summary>Returns whether a run's event, and a handler for it, still exist.</summary>
+    public static async Task<bool> CanStartAnewAsync(Visit visit, ListedRun run) =>
+        run is { Run.IsOpenFailure: true, Deployment: not "" }
+        && await visit
+            .Client.GetDeploymentHandle(run.Deployment)
+            .PreviewRedeliveryAsync(OptionsOf(run), visit.Cancellation)
+            is { Count: > 0 };
 
     public static async Task<Html> AskAsync(Visit visit)
     {
         string? since = visit.Text("since") ?? (visit.Field("since") is [_, ..] chosen ? chosen : null);
-        RedeliveryOptions options = OptionsOf(visit, since);
+        RedeliveryOptions options = await OptionsOfAsync(visit, since);
         RedeliveryPreview preview = await visit
             .Client.GetDeploymentHandle(visit.Name)
             .PreviewRedeliveryAsync(options, visit.Cancellation);
@@ -84,6 +89,7 @@ internal static class RedeliveryActions
             "redeliver",
             ("name", visit.Name),
             ("subject", options.Subject),
+            ("run", options.Run),
             ("again", options.Again ? "true" : null),
             ("since", options.Since?.UtcDateTime.ToString("O"))
         );
@@ -92,20 +98,28 @@ internal static class RedeliveryActions
 
     public static async Task<Html> StartAsync(Visit visit)
     {
-        await visit
-            .Client.GetDeploymentHandle(visit.Name)
-            .StartRedeliveryAsync(OptionsOf(visit, visit.Text("since")), visit.Cancellation);
+        RedeliveryOptions options = await OptionsOfAsync(visit, visit.Text("since"));
+        await visit.Client.GetDeploymentHandle(visit.Name).StartRedeliveryAsync(options, visit.Cancellation);
         return Done($"The events are being delivered.");
     }
 
     private static bool CanRedeliver(Visit visit, Deployment automation) =>
         visit.Can(IridiumRoles.Operate) && automation.State != DeploymentState.Disabled;
 
-    private static RedeliveryOptions OptionsOf(Visit visit, string? since) =>
-        new()
+    private static async Task<RedeliveryOptions> OptionsOfAsync(Visit visit, string? since)
+    {
+        if (visit.Number("run") is { } number)
+            return OptionsOf(
+                await visit.Client.Runs.FindAsync(number, visit.Cancellation)
+                    ?? throw new BadHttpRequestException("That run is no longer kept. Reload the page.")
+            );
+        return new RedeliveryOptions
         {
             Subject = visit.Text("subject"),
             Since = since is null ? null : Period.Parse(since).Since,
             Again = (visit.Text("again") ?? visit.Field("again")) == "true",
         };
+    }
+
+    private static RedeliveryOptions OptionsOf(ListedRun run) => new() { Run = run.Number, Again = true };
 }

@@ -1,3 +1,4 @@
+using Iridium.Actors.Features.Runs;
 using static Iridium.Dashboard.Pages.Parts;
 using static Iridium.Dashboard.Pages.PlanView;
 
@@ -31,15 +32,17 @@ internal static class RetryActions
             options = options with { RepeatStep = true };
             trial = await visit.Program.RetryAsync(options, visit.Cancellation);
         }
-        // A page sees only some of what can overtake a run, and that can also happen after it has loaded.
-        catch (RetryRejectedException rejected)
-            when (rejected.Reason == RetryRejection.ProgramContinued
-                && visit.IsConsole
-                && visit.Text("subject") is { } subject
-            )
+        // Only a trial shows whether the history and the current code still allow a retry.
+        catch (RetryRejectedException rejected) when (rejected.Reason != RetryRejection.NoFailure)
         {
-            Html anew = RedeliveryActions.RenderAnewButton(visit, visit.Name.Split('/')[0], subject, "primary");
-            return Question("Start this run anew?", $"<p>{RunView.Overtaken}</p>", anew);
+            ListedRun? run = visit.Number("listed") is { } number
+                ? await visit.Client.Runs.FindAsync(number, visit.Cancellation)
+                : null;
+            if (run is null || !await RedeliveryActions.CanStartAnewAsync(visit, run))
+                throw;
+            string why = rejected.Reason == RetryRejection.ProgramContinued ? RunView.Overtaken : rejected.Message;
+            Html anew = RedeliveryActions.RenderAnewButton(visit, run, "primary");
+            return Question("Start this run anew?", $"<p>{visit.Wording.OfService(why)}</p>", anew);
         }
         string verdict = trial switch
         {

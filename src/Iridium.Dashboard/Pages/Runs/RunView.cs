@@ -29,6 +29,7 @@ internal static class RunView
             { Trigger: "Timer" or "Send" } cause =>
                 $"{cause.Trigger} <code>{cause.Function}()</code> <b>{Invisible.Escape(cause.Subject)}</b>",
             { EventType: [_, ..] type, Subject: var subject } => HeadlineOf(type, subject),
+            { Trigger: "Task", Function: var function } => $"Background task <code>{function}()</code>",
             { Function: var function } => $"Call of <code>{function}()</code>",
         };
 
@@ -137,7 +138,7 @@ internal static class RunView
     }
 
     /// <summary>Says whether a program's latest failure has been retried or dismissed.</summary>
-    /// <param name="failedAt">The time of that failure. One of a background task has no run, and gets no badge.</param>
+    /// <param name="failedAt">The time of that failure.</param>
     public static async Task<Html> SettledBadgeAsync(Visit visit, string program, DateTimeOffset failedAt)
     {
         var query = new RunSelection(1, Program: program) { HasFailed = true };
@@ -253,12 +254,15 @@ internal static class RunView
         string question = EventNames.IsOwnName(run.Program)
             ? "Give up on this run? It will not be completed."
             : $"Give up on the failed runs of {PlainName(run.Program, title)}? They will not be completed.";
-        Html dismiss = Button(visit.Link("dismiss", ("name", run.Program)), "Dismiss", question, "small");
-        string? subject = run.Run.Cause is { Trigger: "Event", Subject: [_, ..] about } ? about : null;
-        if (isOvertaken && subject is not null)
-            return $"{debug}{dismiss}{RedeliveryActions.RenderAnewButton(visit, run.Deployment, subject, "small")}";
+        Html dismiss = When(
+            run.Run.IsOpenFailure,
+            Button(visit.Link("dismiss", ("name", run.Program)), "Dismiss", question, "small")
+        );
+        // No retry continues a send.
+        if (isOvertaken || run.Run.Target is not null)
+            return $"{debug}{dismiss}{RedeliveryActions.RenderAnewButton(visit, run, "small")}";
         Html retry = AskButton(
-            visit.Link("try-retry", ("name", run.Program), ("run", ~run.Run.Key), ("subject", subject)),
+            visit.Link("try-retry", ("name", run.Program), ("run", ~run.Run.Key), ("listed", run.Number)),
             "Retry…",
             "small primary"
         );

@@ -9,8 +9,7 @@ namespace Iridium.Node.Client;
 internal static class RetryCommand
 {
     private const string AfterFailure =
-        "Deploy a fix, and retry again. If the code is right, --again sends the call anew, and repeats its effects; "
-        + "`iridium dismiss` closes the failure.";
+        "Deploy a fix, and retry again. To give up on the failure, use `iridium dismiss`.";
 
     public static Command Create()
     {
@@ -26,15 +25,11 @@ internal static class RetryCommand
             "--repeat-step",
             "Make a step anew even if it has changed variables or had an effect, which then happens again"
         );
-        var again = new FlagOption(
-            "--again",
-            "Send the same call anew, on today's variables, which repeats its effects"
-        );
         var batch = new BatchOptions("retry", "Retried");
         return new ClientCommand(
             "retry",
             "Resume a failed, cancelled or waiting call on the current version, without repeating its effects",
-            [target, waiting, repeatStep, again, .. batch.Options],
+            [target, waiting, repeatStep, .. batch.Options],
             RunAsync
         );
 
@@ -49,20 +44,9 @@ internal static class RetryCommand
             );
             BatchBody WithHow(BatchBody body) => body with { Waiting = how.Waiting, RepeatStep = how.RepeatStep };
             bool movesAll = isWaiting && !name.Contains('/') && !CallId.TryParse(name, out _);
-            return (movesAll || batch.AreGivenBesideDryRun(session), session.Get(again)) switch
-            {
-                (_, true) when isWaiting || session.Get(repeatStep) => throw session.Misuse(
-                    "--again repeats the whole call",
-                    "leave out --waiting and --repeat-step, or --again"
-                ),
-                (true, true) => throw session.Misuse(
-                    "--again takes one call",
-                    "to call many programs anew, use `iridium call`"
-                ),
-                (true, false) => batch.RunAsync(session, name, WithHow, impliesAll: movesAll),
-                (false, true) => SendAgainAsync(session, name, how.DryRun, batch.IsConfirmed(session)),
-                (false, false) => ResumeAsync(session, name, how),
-            };
+            return movesAll || batch.AreGivenBesideDryRun(session)
+                ? batch.RunAsync(session, name, WithHow, impliesAll: movesAll)
+                : ResumeAsync(session, name, how);
         }
     }
 
@@ -76,8 +60,7 @@ internal static class RetryCommand
             RetryRejection.StepWouldRepeat => "add --repeat-step to allow that",
             RetryRejection.EffectNotRepeated or RetryRejection.ArgumentsChanged or RetryRejection.UpgradeRejected =>
                 "after `iridium deploy`, --dry-run shows whether the retry is accepted",
-            RetryRejection.HistoryGone => "use `iridium call` or `iridium dismiss`",
-            _ => "--again sends the call anew, and repeats its effects; `iridium dismiss` closes the failure",
+            _ => "`iridium redeliver --again` starts the run anew with its effects; `iridium dismiss` closes it",
         };
 
     private static async Task ResumeAsync(ClientSession session, string target, RetryRequest how)
@@ -113,33 +96,6 @@ internal static class RetryCommand
             : [],
         ];
         return string.Join('\n', lines);
-    }
-
-    private static async Task SendAgainAsync(ClientSession session, string target, bool isDryRun, bool isConfirmed)
-    {
-        Received<RetryResult> tried = await PostAsync(session, target, new RetryRequest(Again: true, DryRun: true));
-        RetryResult attempt = tried.Value;
-        string[] lines =
-        [
-            $"{NameOf(attempt)} has failed with {attempt.Failure}",
-            .. Rows("Had called", attempt.Effects),
-            // These are all changes since the call began, including those of later calls and upgrades.
-            .. Rows("Now differs", attempt.Changes),
-            .. isDryRun ? (string[])["Nothing was changed."] : [],
-        ];
-        if (isDryRun || !session.Json)
-            session.Print(tried, _ => string.Join('\n', lines));
-        if (isDryRun)
-            return;
-        if (!isConfirmed && attempt.Changes.Length + attempt.Effects.Length > 0)
-            await session.ConfirmAsync("Send the call again, and repeat its effects");
-        // The program may have failed again since, and only the call that was shown is sent.
-        Received<RetryResult> sent = await PostAsync(
-            session,
-            attempt.Call?.ToString() ?? target,
-            new RetryRequest(Again: true)
-        );
-        session.Print(sent, call => string.Join('\n', [$"Sent {NameOf(call)} again.", .. WaitHint(call)]));
     }
 
     private static async Task<Received<RetryResult>> PostAsync(ClientSession session, string target, RetryRequest body)

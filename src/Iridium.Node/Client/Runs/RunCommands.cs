@@ -53,7 +53,8 @@ internal static class RunCommands
             "The events since this time (UTC), or within a duration such as 2h"
         );
         var subject = new TextOption("--subject", "key", "The events with this subject");
-        var again = new FlagOption("--again", "Also start failed runs anew, which repeats their effects");
+        var one = new TextOption("--event", "id", "The event with this id; with --again, even if it has succeeded");
+        var again = new FlagOption("--again", "Also start failed and cancelled runs anew, which repeats their effects");
         var rate = new ValueOption<int?>("--rate", "count", "The most events to examine in a second");
         var dryRun = new FlagOption("--dry-run", "Only show what would be delivered");
         var noWait = new FlagOption("--no-wait", "Print the job's id instead of waiting for the job");
@@ -61,7 +62,7 @@ internal static class RunCommands
         return new ClientCommand(
             "redeliver",
             "Deliver the logged events that a deployment has missed",
-            [deployment, since, subject, again, rate, dryRun, noWait, yes],
+            [deployment, since, subject, one, again, rate, dryRun, noWait, yes],
             RedeliverAsync
         );
 
@@ -71,6 +72,7 @@ internal static class RunCommands
             var body = new RedeliveryRequest(
                 session.Get(since),
                 session.Get(subject),
+                session.Get(one),
                 session.Get(again),
                 session.Get(rate)
             );

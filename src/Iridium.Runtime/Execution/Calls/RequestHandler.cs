@@ -265,7 +265,7 @@ internal sealed class RequestHandler(
             call.Chain.AddRange(chain);
         if (call.Due > 0)
             runtime.Journal.RecordTime();
-        host.Events.Mark(call, invoke, executor.Failures.Count);
+        EventGate.Mark(call, invoke);
         call.Event?.Passes = $"{passed?.Key}";
         runtime.Record(new JournalRecord { CallAccepted = call });
         if (invoke.Mode != CallMode.Call)

@@ -406,7 +406,9 @@ internal sealed class RuntimeCallRunner(
     private void FailTask(string function, CallResult result)
     {
         log.Tracker?.TaskFailed(function, result);
-        failures.ReportUnobserved(function, result, host.Events.LatestDepth);
+        failures.ReportUnobserved(function, result, failures.NextTaskRun, host.Events.LatestDepth);
+        if (log.IsAtEnd)
+            host.Events.Fail(holder: null);
     }
 
     /// <summary>Says who has caused a call's <c>CancelledError</c>. If nobody has, the call has failed.</summary>
@@ -500,17 +502,19 @@ internal sealed class RuntimeCallRunner(
             RequireSnapshot();
         // The caller that cancelled a call expects it to end that way.
         bool isUnexpected = result.Failure != 0 && result.Type != CallResult.Cancelled;
-        if (isUnexpected && call is { CallMode: not CallMode.Call })
-            failures.ReportUnobserved(call.Function, result, call.Depth);
+        long? open = isUnexpected && call is { IsUnobserved: true } ? ProgramRun.KeyOf(call) : null;
+        if (open is not null && call!.CallMode != CallMode.Call)
+            failures.ReportUnobserved(call.Function, result, open.Value, call.Depth);
         else if (
             (result.Failure != 0 && call is null) || result.FailureKind is FailureKind.Limit or FailureKind.Faulted
         )
-            failures.Report(call?.Function ?? "", result.Type, result.Message, result.Traceback);
+            failures.Report(call?.Function ?? "", result.Type, result.Message, result.Traceback, open);
         // Its caller has stopped waiting. A replay may apply that record earlier, so the failure is not counted.
-        else if (isUnexpected && log.IsLive && call is { IsRetained: true, IdempotencyKey: "" })
-            failures.ReportUncounted(call.Function, result, call.Depth);
-        if (isUnexpected && call is { Event.IsSerial: true })
-            host.Events.Fail(call, failures.Count);
+        else if (open is not null && log.IsLive)
+            failures.ReportUncounted(call!.Function, result, open.Value, call.Depth);
+        // An earlier failure is in the store already, and may have been repaired.
+        if (open is not null && log.IsAtEnd)
+            host.Events.Fail(call!.Event is { IsSerial: true } ? call.Function : null);
         host.Events.NoteActivity(call?.At ?? 0);
         output.Flush(log.Clock.Now);
         if (call is null)

@@ -260,6 +260,9 @@ internal sealed partial class Call
     /// <summary>The function whose approval or callback an ending has cancelled. It is not stored.</summary>
     public string? Undecided { get; set; }
 
+    /// <summary>Whether no caller waits for it, so that its failure is an open one.</summary>
+    public bool IsUnobserved => CallMode != CallMode.Call || (IsRetained && IdempotencyKey is "");
+
     /// <summary>About what the call takes in memory, in bytes.</summary>
     public int Size => 500 + 2 * Function.Length + Arguments.Length;
 

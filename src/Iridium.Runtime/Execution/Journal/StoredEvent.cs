@@ -130,7 +130,7 @@ internal sealed partial class StoredEvent
             Cause = Guid.ParseExact(route.Key, "N"),
             TraceParent = TraceParent is "" ? null : TraceParent,
             Depth = Math.Clamp(Depth, 0, MaxDepth) + 1,
-            Event = mark with { Refusal = Depth < MaxDepth ? null : DescribeLoop(route) },
+            Event = mark with { Refusal = Depth < MaxDepth || mark.IsRedelivered ? null : DescribeLoop(route) },
         };
 
     public bool IsFor(string deployment, Handler handler) =>
@@ -142,5 +142,5 @@ internal sealed partial class StoredEvent
         $"Event loop: '{Type}' from {Source} was not delivered to {route.Function}() of '{route.Target}', because it "
         + $"has the depth {MaxDepth}. Handlers have caused each other's events that often in a row. Have one of them "
         + "stop publishing. Then dismiss this failure to skip the event, or deliver it after all with "
-        + $"`iridium retry {route.Target} --again`.";
+        + "`iridium redeliver --again`.";
 }

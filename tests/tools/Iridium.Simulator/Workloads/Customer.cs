@@ -375,26 +375,11 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
         if (ticket.State.Failures.ToArray() is not [_, ..] failures)
             return;
         Run failed = Random.Pick(failures);
-        Handler? successor = ticket.State.SuccessorOf(failed);
-        bool mayStartAnew =
-            failed == Array.Find(failures, run => run.IsOfInstance)
-            && successor is { IsPlain: false }
-            && ticket.IsSurely(state =>
-                state.Instance is not null && IsClear(state, failed) && state.SuccessorOf(failed) == successor
-            );
         if (ticket.IsSurely(MayResume) && Random.Chance(0.6))
         {
             Repair(ticket);
             await CloseAsync(ticket, failed, "retries", program => program.RetryAsync());
             ticket.Model.Apply(state => state.Retry(failed), Now);
-        }
-        else if (mayStartAnew && Random.Chance(0.6))
-        {
-            Repair(ticket);
-            Window at = await CloseAsync(ticket, failed, "starts anew", program =>
-                program.RetryAsync(new() { Again = true })
-            );
-            ticket.Model.Apply(state => state.RetryAgain(failed, successor!, at), Now);
         }
         else
         {

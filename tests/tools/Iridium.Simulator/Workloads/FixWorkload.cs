@@ -42,8 +42,7 @@ internal sealed class FixWorkload(Simulation world, Clients clients) : Workload(
         def state(): return " ".join(log)
         """;
 
-    private const string OpenFailures =
-        "SELECT COUNT(*) FROM iridium_program WHERE name = $1 AND unobserved_failures > dismissed_failures";
+    private const string OpenFailures = "SELECT COUNT(*) FROM iridium_run WHERE program = $1 AND status = 'failed'";
 
     private static readonly string Fixed = string.Join('\n', Source.Split('\n').Where(line => !line.Contains("raise")));
 

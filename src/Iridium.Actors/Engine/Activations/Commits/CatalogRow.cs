@@ -6,6 +6,8 @@ using Iridium.Actors.Engine.Tenants;
 using Iridium.Actors.Features.Failures;
 using Iridium.Runtime.Batches;
 using Iridium.Runtime.Deployments;
+using Iridium.Runtime.Events;
+using Iridium.Runtime.Runs;
 using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Engine.Activations;
@@ -54,6 +56,10 @@ internal sealed class CatalogRow(
     private bool _isStateChanged;
     private bool _hasNewLabels;
 
+    /// <summary>Whether a repair may have freed timers that the program's latest step has seen as held.</summary>
+    private bool _mayBeRepaired;
+    private List<ProgramRun>? _failedTasks;
+
     /// <summary>Whether the catalog names this activation as the owner.</summary>
     public bool IsClaimed { get; private set; }
 
@@ -75,19 +81,19 @@ internal sealed class CatalogRow(
         set => (field, _lowestPosition) = (value, Math.Min(value, _lowestPosition));
     }
 
-    /// <inheritdoc cref="Step.ClosedFailures"/>
-    public long ClosedFailures => _state.UnobservedFailures > _record.DismissedFailures ? 0 : _state.Failures;
+    /// <inheritdoc cref="Step.Failures"/>
+    public FailureState Failures { get; private set; } = new(record.OpenFailures > 0, record.Holder);
 
     /// <summary>The row that claims the program before its replay.</summary>
     public ProgramRecord Claim => _record with { State = _state with { Status = ActiveStatus(_state.Status) } };
 
     /// <summary>
-    /// Excludes the program from a batch whose filter its failures no longer match. Only the row knows which failures
-    /// are open. A retry ends the activation that has the row, so none can come between this check and the action.
+    /// Excludes the program from a batch whose filter its failures no longer match. A retry ends the activation that
+    /// has the row, so none can come between this check and the action.
     /// </summary>
     public BatchRequest CheckFailures(BatchRequest batch)
     {
-        bool isFailed = _state.UnobservedFailures > Math.Max(_record.DismissedFailures, batch.DismissedFailures);
+        bool isFailed = batch.RepairedAt is { } failures ? _state.Failures > failures : Failures.HasOpen;
         bool differs = batch.Status is { } wanted && isFailed != (wanted == ProgramStatus.Failed);
         return differs ? batch with { IsExcluded = true } : batch;
     }
@@ -145,6 +151,14 @@ internal sealed class CatalogRow(
         activation.IsStored = true;
     }
 
+    /// <summary>Takes over what a commit has read. If a failure was closed, a further step tells the program.</summary>
+    public void Note(FailureState now)
+    {
+        if ((Failures.HasOpen && !now.HasOpen) || (Failures.Holder is not null && now.Holder is null))
+            NoteRepair();
+        Failures = now;
+    }
+
     /// <summary>
     /// Adds new work to the tenant's usage, and notices new labels. A replay repeats work that has been counted, and
     /// adds nothing.
@@ -200,11 +214,8 @@ internal sealed class CatalogRow(
     /// <summary>Has the next step commit, even if nothing has changed.</summary>
     public void RequireWrite() => _isStateChanged = true;
 
-    public void Note(FailuresClosed closed)
-    {
-        if (closed.Instance == _record.Instance && closed.Dismissed > _record.DismissedFailures)
-            _record = _record with { DismissedFailures = closed.Dismissed };
-    }
+    /// <summary>Has a commit follow. Each one reads the program's open failures, for as long as it has any.</summary>
+    public void NoteRepair() => (_isStateChanged, _mayBeRepaired) = (true, _mayBeRepaired || Failures.HasOpen);
 
     public void Note(StepNotice.Failed failed, DateTimeOffset now)
     {
@@ -215,11 +226,12 @@ internal sealed class CatalogRow(
         ProgramFailure failure = failed.Failure;
         activation.Tenant.Activity.AddFailure(activation.Id, failure, now);
         Change(_state with { Failures = Math.Max(failed.Count, _state.Failures), LastFailure = failure });
-        // A failure without a number belongs to a call, and has been reported as raised.
-        if (failed.Count > 0)
-            Tally(failure, now);
-        if (failed.IsUnobserved)
-            CountUnobserved(failure, now, failed.Depth);
+        OpenFailure? open = failed.Run is { } run ? new OpenFailure(run, failed.Depth) : null;
+        // A failure without a number belongs to a call, and has been counted as raised.
+        Tally(failure, now, open, times: failed.Count > 0 ? 1 : 0);
+        // No journal record marks the end of a task, so only the count keeps a replay from opening its run again.
+        if (failed.Run == ProgramRun.KeyOfTask(failed.Count))
+            (_failedTasks ??= []).Add(RunLog.OfTask(failed.Run.Value, failure));
         string function = failure.Function.Length > 0 ? $"{Log.Escape(failure.Function)}()" : "its top-level code";
         // The message can quote an event, which an erasure could not remove from the log.
         string type = Log.Escape(failure.Type);
@@ -247,7 +259,6 @@ internal sealed class CatalogRow(
     {
         Change(_state with { LastFailure = failure });
         Tally(failure, failure.Time);
-        CountUnobserved(failure, failure.Time, depth: 0);
     }
 
     /// <summary>Makes the next commit record the program's new origin, or that it has rejected a version.</summary>
@@ -306,6 +317,12 @@ internal sealed class CatalogRow(
             : activation.IsNew ? CommitKind.Create
             : CommitKind.Activate;
         ProgramCommit commit = CommitOf(_record, kind, taken, now, options);
+        if (_failedTasks is not null)
+            commit = commit with { Runs = [.. commit.Runs, .. _failedTasks] };
+        if (commit.HadFailures != Failures.HasOpen)
+            commit = commit with { HadFailures = Failures.HasOpen };
+        bool mustWake = _mayBeRepaired && isPassivated && program.End is null;
+        (_failedTasks, _mayBeRepaired) = (null, false);
         if (EventPosition > 0)
             commit = commit with { EventPosition = Math.Min(EventPosition, _lowestPosition) };
         _lowestPosition = EventPosition;
@@ -368,6 +385,8 @@ internal sealed class CatalogRow(
             return commit with { UsedCalls = usedCalls, UsedFuel = usedFuel };
         }
         _state = isPassivated ? Passivated(ActiveState(program), program, now) : ActiveState(program);
+        if (mustWake)
+            _state = _state with { WakeAt = now };
         commit = commit with { State = _state, OriginBlobs = _originBlobs, UsedCalls = usedCalls, UsedFuel = usedFuel };
         _isStateChanged = false;
         _stateWrittenAt = milliseconds;
@@ -417,26 +436,13 @@ internal sealed class CatalogRow(
 
     private bool MayLog(string text) => activation.Tenant.Log.Admits(logger, activation.Id.Tenant, text);
 
-    private void Tally(ProgramFailure failure, DateTimeOffset now)
+    private void Tally(ProgramFailure failure, DateTimeOffset now, OpenFailure? open = null, int times = 1)
     {
         // A call that was cancelled has done what it was asked to.
-        if (!activation.IsNamed || failure.Type == CallResult.Cancelled)
+        if (!activation.IsNamed || (failure.Type == CallResult.Cancelled && open is null))
             return;
-        _failures ??= new FailureTally();
-        _failures.Add(FailureOccurrence.Of(failure, activation.Template.Version, now));
-    }
-
-    private void CountUnobserved(ProgramFailure failure, DateTimeOffset now, int depth)
-    {
-        if (activation.Template.ProgramKind != ProgramKind.Service)
-            return;
-        Change(_state with { UnobservedFailures = _state.UnobservedFailures + 1 });
-        if (!activation.IsNamed)
-            return;
-        // It has been tallied already, so this only marks its kind.
-        var open = FailureOccurrence.Of(failure, activation.Template.Version, now);
-        _failures ??= new FailureTally();
-        _failures.Add(open with { Count = 0, Open = new OpenFailure(_state.UnobservedFailures, depth) });
+        var occurrence = FailureOccurrence.Of(failure, activation.Template.Version, now);
+        (_failures ??= new FailureTally()).Add(occurrence with { Count = times, Open = open });
     }
 
     private void Change(CatalogState state)

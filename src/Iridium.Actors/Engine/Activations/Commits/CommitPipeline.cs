@@ -53,6 +53,8 @@ internal sealed class CommitPipeline(
         gate.Complete();
         activation.IsCommitting = false;
         row.NoteClaimed();
+        if (commit.FailuresAfter is { } failures)
+            row.Note(failures);
         return commit;
     }
 
@@ -69,11 +71,7 @@ internal sealed class CommitPipeline(
     public void Announce(ProgramCommit commit)
     {
         memory.NoteCommitted();
-        if (
-            commit.HasWokenNotices
-            || commit.CallWatches.Any(watch => watch.IsDue)
-            || commit.AcceptedEvents.Any(one => one.Replaces is not null)
-        )
+        if (commit.HasWokenNotices || commit.CallWatches.Any(watch => watch.IsDue))
             host.DeliverNotices();
         if (commit.WakesEvents)
             host.DeliverEvents(hasEnded: commit.State is { Status.IsFinal: true });

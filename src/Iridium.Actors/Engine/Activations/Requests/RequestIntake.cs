@@ -27,9 +27,9 @@ internal sealed class RequestIntake(
         if (request.Body is Wake && activation.IsNamed && row.IsClaimed)
             row.RequireWrite();
         activation.HasPreferredNode |= request.Body is MoveTo;
-        if (request.Body is FailuresClosed closed)
-            row.Note(closed);
-        if (request.Body is Invoke { Event.Position: > 0 and var position })
+        if (request.Body is FailuresClosed)
+            row.NoteRepair();
+        if (request.Body is Invoke { Event.Position: var position })
             row.EventPosition = position;
         if (request.Body is CheckCall check)
             host.AskAgain(check.Message);
@@ -45,7 +45,7 @@ internal sealed class RequestIntake(
 
     /// <summary>Returns why an event must wait for a release of the application; null for any other request.</summary>
     public Busy? FindMissingHost(Request request) =>
-        request.Body is Invoke { Event.Position: > 0 }
+        request.Body is Invoke { Event: not null }
         && activation.AwaitedUpgrade is { } offer
         && offer.Version > row.State.HeldVersion
             ? new Busy($"its node cannot serve version {offer.Version}, because of {offer.Obstacle}")

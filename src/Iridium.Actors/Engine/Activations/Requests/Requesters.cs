@@ -51,7 +51,7 @@ internal sealed class Requesters
             waits,
             request.Body is Upgrade,
             request.Body is Invoke or GetResult or CancelCall,
-            request.Body is Invoke { Event.Position: > 0 },
+            request.Body is Invoke { Event: not null },
             _byNumber.GetValueOrDefault(number).InterimResponsesLeft + MaxInterimResponses
         );
         return number;

@@ -62,7 +62,7 @@ internal sealed class StepChannel(
             IsTracing = Telemetry.IsTracing,
             ListsAllRuns = activation.Tenant.Runs.Delay == TimeSpan.Zero,
             LatestDeletion = host.LatestDeletion,
-            ClosedFailures = row.ClosedFailures,
+            Failures = row.Failures,
             HeldVersion = row.State.HeldVersion,
             IsOfferedEvents = activation.Upgrade is { Target.Template.HasSubjectHandlers: true },
             NextEvent = inputs.TakeNextEvent(),

@@ -91,11 +91,7 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
         }
         if (!commit.CallWatches.All(watch => IsProgram(watch.Caller)))
             return "it wakes an invalid program";
-        if (
-            !commit.AcceptedEvents.All(accepted =>
-                IsText(accepted.Key) && (accepted.Handler is null || IsText(accepted.Handler))
-            )
-        )
+        if (!commit.AcceptedEvents.All(accepted => IsText(accepted.Key)))
             return "it accepts an invalid event";
         if (AcceptsTwice(commit.AcceptedEvents))
             return "it accepts an event twice";

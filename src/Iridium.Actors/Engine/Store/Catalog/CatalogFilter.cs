@@ -31,6 +31,14 @@ internal sealed class CatalogFilter
             Where($"p.parent = {DeletionLog.SubjectOf(parent)} AND p.parent IS NOT NULL");
         if (query.HasFailure)
             Where($"p.last_failure IS NOT NULL");
+        if (query.HasFailedRun)
+            Where(
+                $"""
+                EXISTS (SELECT 1 FROM iridium_run f {Db.Index("iridium_run_instance")}
+                    WHERE f.tenant = p.tenant AND f.instance = p.instance
+                        AND {Db.Unindexed("f.status")} IN ('failed', 'raised'))
+                """
+            );
         if (query.HasRejectedUpgrade)
             Where($"p.rejection IS NOT NULL");
         if (query.Status == ProgramStatus.Suspended)

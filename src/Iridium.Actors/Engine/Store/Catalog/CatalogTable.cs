@@ -16,11 +16,12 @@ internal static class CatalogTable
     public static readonly SqlText Columns = $"""
         p.instance, p.name, o.deployment, o.version, o.template, o.image, o.kind, p.created_at, p.epoch, p.status,
         p.owner, p.wake_at, p.ended_at, p.exit_code, p.restarts, p.calls, p.fuel, p.memory_bytes, p.failures, p.crashes,
-        p.detail, p.tasks, p.last_failure, p.held_version, p.rejection, p.reserved_until, p.unobserved_failures,
-            p.waits_at,
-        p.labels, p.preferred_node, p.dismissed_failures, p.sender, p.previous_deletion, p.started_by, p.parent,
+        p.detail, p.tasks, p.last_failure, p.held_version, p.rejection, p.reserved_until, p.waits_at,
+        p.labels, p.preferred_node, p.sender, p.previous_deletion, p.started_by, p.parent,
         p.parent_sender, p.old_calls, {PauseTable.OfProgram} AS pause,
-        {DeploymentStates.Of($"p.tenant", $"o.deployment")} AS deployment_state
+        {DeploymentStates.Of($"p.tenant", $"o.deployment")} AS deployment_state,
+        (SELECT COUNT(*) {RunRepairs.FailedOf($"p.instance")}) AS open_failures,
+        {RunRepairs.HolderOf($"p.instance")} AS holder
         """;
 
     /// <summary>
@@ -53,7 +54,7 @@ internal static class CatalogTable
         ProgramRecord program = commit.Program;
         (string, SqlValue)[] columns =
         [
-            .. ColumnsOfNew(program, commit.State!),
+            .. ColumnsOfNew(program, commit.State!, commit.Runs.Any(run => run.IsOpenFailure)),
             ("preferred_node", program.PreferredNode),
             ("proven_sequence", commit.Entry?.SequenceNr ?? 0),
             ("previous_deletion", program.PreviousDeletion),
@@ -93,14 +94,11 @@ internal static class CatalogTable
     public static SqlStatement Remove(SqlTransaction transaction, long instance, long epoch) =>
         transaction.Add($"DELETE FROM iridium_program WHERE instance = {instance} AND epoch = {epoch} AND {IsVisible}");
 
-    /// <summary>
-    /// Writes the commit's epoch and state. Only the row knows of the latest dismissal, so the statement decides
-    /// whether the program is failed.
-    /// </summary>
+    /// <summary>Writes the commit's epoch and state. Its runs must have been written.</summary>
     public static void Checkpoint(SqlTransaction transaction, ProgramCommit commit)
     {
         CatalogState state = commit.State!;
-        ProgramStatus status = StoredStatus.Of(state, dismissed: long.MaxValue);
+        ProgramStatus status = StoredStatus.Of(state, isFailing: false);
         // The result that has revealed a lost entry can expire before anybody resumes the program.
         if (status == ProgramStatus.Faulted)
             transaction.Add(
@@ -114,7 +112,7 @@ internal static class CatalogTable
             UPDATE iridium_program SET epoch = {commit.Program.Epoch}, {ColumnsOf(state):assignments},
                 reserved_until = {state.ReservedUntil}, is_parked = FALSE,
                 status = CASE WHEN {state.Status == StoredStatus.Passivated}
-                    AND {state.UnobservedFailures} > dismissed_failures THEN 'failing'
+                    AND {RunRepairs.HasFailed($"{commit.Program.Instance}")} THEN 'failing'
                     ELSE {status} END,
                 oldest_at = COALESCE(oldest_at, {OutputTable.TimeOf(commit)}), {HistoryTables.ProveJournal}
             WHERE instance = {commit.Program.Instance}
@@ -130,38 +128,6 @@ internal static class CatalogTable
             WHERE instance = {instance}
             """
         );
-
-    /// <summary>Closes one open failure, if there is any. A <see cref="Checkpoint"/> must follow.</summary>
-    public static void CloseFailure(SqlTransaction transaction, long instance) =>
-        transaction.Add(
-            $"""
-            UPDATE iridium_program SET dismissed_failures = dismissed_failures + 1, status = CASE
-                WHEN status <> 'failing' OR unobserved_failures > dismissed_failures + 1 THEN status
-                WHEN waits_at IS NULL THEN 'idle'
-                ELSE 'waiting' END
-            WHERE instance = {instance} AND dismissed_failures < unobserved_failures
-            """
-        );
-
-    /// <inheritdoc cref="ProgramStore.DismissAsync"/>
-    public static void Dismiss(SqlTransaction transaction, ProgramRecord program)
-    {
-        long failures = program.State.UnobservedFailures;
-
-        transaction.Add(
-            $"""
-            UPDATE iridium_program SET dismissed_failures = {failures}, status = CASE
-                WHEN status <> 'failing' OR unobserved_failures > {failures} THEN status
-                WHEN waits_at IS NULL THEN 'idle'
-                ELSE 'waiting' END
-            WHERE instance = {program.Instance} AND dismissed_failures < {failures}
-                AND unobserved_failures >= {failures}
-            """
-        );
-        // A commit also locks the program before this notice.
-        Notices.AnnounceDismissal(transaction, program);
-        RunTable.Dismiss(transaction, program.Instance);
-    }
 
     /// <summary>
     /// Locks programs, in the order that all transactions use, and returns those that still exist.
@@ -219,7 +185,6 @@ internal static class CatalogTable
                 HeldVersion = row.Int("held_version"),
                 Rejection = row.DecodedOrNull("rejection"),
                 ReservedUntil = row.TimeOrNull("reserved_until"),
-                UnobservedFailures = row.Long("unobserved_failures"),
                 WaitsAt = StoredStatus.ReadPlace(row.BytesOrNull("waits_at")),
                 OldCalls = row.Long("old_calls"),
                 Labels = row.DecodedOrNull("labels") ?? "",
@@ -227,7 +192,8 @@ internal static class CatalogTable
             row.TextOrNull("preferred_node")
         )
         {
-            DismissedFailures = row.Long("dismissed_failures"),
+            OpenFailures = row.Long("open_failures"),
+            Holder = row.TextOrNull("holder"),
             ImportedSender = row.LongOrNull("sender"),
             PreviousDeletion = row.Long("previous_deletion"),
             StartedBy = row.LongOrNull("started_by") ?? 0,
@@ -239,7 +205,11 @@ internal static class CatalogTable
         };
 
     /// <summary>Returns what both a creation and an import write to a new row.</summary>
-    public static (string, SqlValue)[] ColumnsOfNew(ProgramRecord program, CatalogState state) =>
+    public static (string, SqlValue)[] ColumnsOfNew(
+        ProgramRecord program,
+        CatalogState state,
+        bool isFailing = false
+    ) =>
         [
             ("instance", program.Instance),
             ("name", program.Id.Name),
@@ -248,7 +218,7 @@ internal static class CatalogTable
             ("started_by", program.StartedBy == 0 ? null : (long?)program.StartedBy),
             ("parent", program.Parent?.NameHash),
             ("parent_sender", program.Parent?.Sender),
-            ("status", StoredStatus.Of(state, dismissed: 0)),
+            ("status", StoredStatus.Of(state, isFailing)),
             .. ColumnsOf(state),
         ];
 
@@ -269,7 +239,6 @@ internal static class CatalogTable
             ("last_failure", ColumnCodec.Encode(state.LastFailure)),
             ("held_version", state.HeldVersion),
             ("rejection", state.Rejection is null ? null : ColumnCodec.Encode(state.Rejection)),
-            ("unobserved_failures", state.UnobservedFailures),
             ("waits_at", StoredStatus.PlaceOf(state)),
             ("old_calls", state.OldCalls),
             ("labels", ColumnCodec.Encode(state.Labels)),

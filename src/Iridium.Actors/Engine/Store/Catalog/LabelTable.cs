@@ -1,5 +1,4 @@
 using Iridium.Actors.Engine.Store.Sql;
-using Iridium.Actors.Features.Failures;
 using Iridium.Palladium.Library.Modules.Programs;
 
 namespace Iridium.Actors.Engine.Store;
@@ -46,15 +45,6 @@ internal static class LabelTable
             SELECT instance, tenant, name, 'failure_group', {group:encoded} FROM iridium_program
             WHERE instance IN {instances} ORDER BY instance {Db.Share}
             ON CONFLICT DO NOTHING
-            """
-        );
-
-    /// <summary>Records the <see cref="OpenFailure.Ordinal"/> of a program's latest failure in a group.</summary>
-    public static void SetOrdinal(SqlTransaction transaction, string group, long instance, long ordinal) =>
-        transaction.Add(
-            $"""
-            UPDATE iridium_label SET ordinal = {ordinal}
-            WHERE {Owned.By(instance)} AND {IsInGroup(group)}
             """
         );
 

@@ -44,10 +44,10 @@ internal static class StoredStatus
     public static SqlText CanRun(string program) => $"({SqlText.Raw(program)}.status IN {RunnableNames})";
 
     /// <summary>Returns the value of the column <c>status</c>.</summary>
-    /// <param name="dismissed">See <see cref="ProgramRecord.DismissedFailures"/>.</param>
-    public static ProgramStatus Of(CatalogState state, long dismissed) =>
+    /// <param name="isFailing">Whether a run of the program is an open failure.</param>
+    public static ProgramStatus Of(CatalogState state, bool isFailing) =>
         state.Status != Passivated ? state.Status
-        : state.UnobservedFailures > dismissed ? ProgramStatus.Failing
+        : isFailing ? ProgramStatus.Failing
         : state.WaitsAt is null ? Passivated
         : ProgramStatus.Waiting;
 
@@ -76,7 +76,7 @@ internal static class StoredStatus
             ? place
             : null;
 
-    /// <summary>Adds the open failures of a row to a description. An activation does not know of dismissals.</summary>
+    /// <summary>Adds the open failures of a row to a description. An activation does not count them.</summary>
     public static ProgramDescription WithFailures(ProgramDescription description, ProgramRecord record)
     {
         if (record.OpenFailures == 0 || description.HasEnded)

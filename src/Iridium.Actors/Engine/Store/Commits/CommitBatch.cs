@@ -85,16 +85,20 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         Dictionary<OriginKey, HeldOrigin> origins = [];
         foreach (PendingCommit[] same in ByOrigin(commits))
             origins[same[0].Origin!] = await HoldOriginAsync(same);
-        Dictionary<PendingCommit, SqlStatement[]> events = [];
+        Dictionary<PendingCommit, SqlStatement[]> needed = [];
         foreach (PendingCommit commit in commits)
         {
             transaction.Subject = commit.Alone;
-            events[commit] = InboxTable.LockAccepted(transaction, commit.Commit);
+            needed[commit] =
+            [
+                .. InboxTable.LockAccepted(transaction, commit.Commit),
+                .. RunRepairs.LockRetried(transaction, commit.Commit),
+            ];
         }
-        if (origins.Count > 0 || events.Values.Any(rows => rows.Length > 0))
+        if (origins.Count > 0 || needed.Values.Any(rows => rows.Length > 0))
             await transaction.FlushAsync();
         List<PendingCommit> possible = commits.FindAll(commit =>
-            (commit.Origin is null || origins[commit.Origin].Id.Count > 0) && events[commit].All(row => row.Count > 0)
+            (commit.Origin is null || origins[commit.Origin].Id.Count > 0) && needed[commit].All(row => row.Count > 0)
         );
         foreach (PendingCommit commit in possible)
             Guard(commit);
@@ -190,13 +194,8 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         if (commit.AcceptedEvents.Count > 0)
             InboxTable.Accept(transaction, commit);
         RunTable.Write(transaction, pending, options.HistoryRetention);
-        if (commit.ClosesFailure)
-            CatalogTable.CloseFailure(transaction, pending.Instance);
-        for (int left = commit.AcceptedEvents.Count(accepted => accepted.Replaces is not null); left > 0; left--)
-        {
-            CatalogTable.CloseFailure(transaction, pending.Instance);
-            Notices.AnnounceDismissal(transaction, commit.Program);
-        }
+        if (commit.MayHaveFailures)
+            pending.Failures = RunRepairs.ReadAfter(transaction, pending);
         if (commit.SettledHostCalls.Count > 0)
         {
             PendingCallTable.Settle(transaction, commit, options);
@@ -265,9 +264,6 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             ProgramCommit commit = pending.Commit;
             if (pending.IsCheckpoint)
                 CatalogTable.Checkpoint(transaction, commit);
-            // A dismissal that has raced with the retried failure has left its runs as they were.
-            if (commit.ClosesFailure)
-                RunTable.Dismiss(transaction, pending.Instance);
             if (commit.OriginBlobs is not null)
                 OriginTable.Assign(transaction, pending.Origin!, pending.Instance);
             if (commit.State is { Status.IsFinal: true })

@@ -141,6 +141,7 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
         {
             database.Storage.Add(commit.Tenant, commit.StoredBytes, commit.HistoryBytes);
             commit.Commit.HasWokenNotices = commit.WokenNotices?.Count > 0;
+            commit.Commit.FailuresAfter = commit.Failures?.Rows[0];
             if (commit.Origin is { } origin)
                 NoteStored(origin);
         }

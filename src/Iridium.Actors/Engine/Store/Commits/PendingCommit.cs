@@ -1,4 +1,5 @@
 using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Runtime.Events;
 
 namespace Iridium.Actors.Engine.Store;
 
@@ -104,6 +105,9 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
 
     /// <summary>Changes the notices that wait for the end of its program; null if that has not ended.</summary>
     public SqlStatement? WokenNotices { get; set; }
+
+    /// <summary>Reads its <see cref="ProgramCommit.FailuresAfter"/>.</summary>
+    public SqlQuery<FailureState>? Failures { get; set; }
 
     public CommitOutcome Outcome => Guard?.Count == 1 ? CommitOutcome.Committed : CommitOutcome.Fenced;
 

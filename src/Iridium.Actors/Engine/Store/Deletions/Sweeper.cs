@@ -103,7 +103,9 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
             new(FirstUpTo("iridium_event", "expires_at", now), () => store.Events.SweepAsync(now)),
             .. from table in StoreTable.All
             where table.ExpiresAt is not null
-            select new Step(FirstUpTo(table.Name, table.ExpiresAt!, now), () => DeleteExpiredAsync(table, now)),
+            select new Step(FirstUpTo(table.Name, table.ExpiresAt!, now, table.MayExpire), () =>
+                DeleteExpiredAsync(table, now)
+            ),
             new(FirstUpTo("iridium_program", "oldest_at", history), () => PruneByAgeAsync(now)),
             new(FirstUpTo("iridium_deployment", "check_at", now), versions.SweepAsync),
             new(JobTable.Sweepable(jobs, PageSize), () => store.Jobs.SweepAsync(jobs, PageSize)),
@@ -113,9 +115,9 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
         ];
     }
 
-    private static SqlText FirstUpTo(string table, string column, SqlValue last) =>
+    private static SqlText FirstUpTo(string table, string column, SqlValue last, string condition = "TRUE") =>
         $"""
-            SELECT 1 FROM {SqlText.Raw(table)} WHERE {SqlText.Raw(column)} <= {last}
+            SELECT 1 FROM {SqlText.Raw(table)} WHERE {SqlText.Raw(column)} <= {last} AND {SqlText.Raw(condition)}
             ORDER BY {SqlText.Raw(column)} LIMIT 1
             """;
 
@@ -134,10 +136,10 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
 
     private Task<bool> DeleteExpiredAsync(StoreTable table, DateTimeOffset now)
     {
-        SqlText isDue = $"{SqlText.Raw(table.ExpiresAt!)} <= {now}";
+        SqlText isDue = $"{SqlText.Raw(table.ExpiresAt!)} <= {now} AND {SqlText.Raw(table.MayExpire)}";
         // The condition is repeated, because a row can get a later time while the deletion waits for its lock.
         SqlText deletion = $"{Db.DeletePage(table.Name, isDue, PageSize)} AND {isDue}";
-        SqlText any = FirstUpTo(table.Name, table.ExpiresAt!, now);
+        SqlText any = FirstUpTo(table.Name, table.ExpiresAt!, now, table.MayExpire);
         return store.Database.WriteIfAnyAsync("delete", any, async (transaction, _) =>
         {
             transaction.AllowReserve();
@@ -149,7 +151,7 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
         $"""
             SELECT instance FROM iridium_program p {Db.Index("iridium_program_ended")}
             WHERE ended_at <= {cutoff} AND owner IS NULL AND wake_at IS NULL AND {PauseTable.OfProgram} IS NULL
-                AND NOT {RunTable.HasFailedEvent}
+                AND NOT {RunRepairs.HasFailed($"p.instance")}
             ORDER BY ended_at LIMIT {PageSize}
             """;
 
@@ -158,12 +160,13 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
         return store.Database.WriteIfAnyAsync("sweep", Ended(cutoff), async (transaction, page) =>
         {
             List<LockedProgram> programs = await Deletions.LockAsync(transaction, page);
-            Deletions.Delete(transaction, programs.FindAll(program => HasExpired(program.Record.State)));
+            Deletions.Delete(transaction, programs.FindAll(program => HasExpired(program.Record)));
             NoteChanges(programs);
             return page.Length == PageSize;
         });
 
-        bool HasExpired(CatalogState state) => state is { Owner: null, WakeAt: null } && state.EndedAt <= cutoff;
+        bool HasExpired(ProgramRecord row) =>
+            row is { OpenFailures: 0, State: { Owner: null, WakeAt: null } } && row.State.EndedAt <= cutoff;
     }
 
     /// <summary>

@@ -203,7 +203,7 @@ internal sealed class LeaseTable(SqlDatabase database)
                 CatalogState state = program.Record.State;
                 if (owner is [OwnerStatus.Revoked] && state.Status == ProgramStatus.Running)
                     state = state with { Status = StoredStatus.Passivated };
-                ProgramStatus status = StoredStatus.Of(state, program.Record.DismissedFailures);
+                ProgramStatus status = StoredStatus.Of(state, program.Record.OpenFailures > 0);
                 transaction.Add(
                     $"""
                     UPDATE iridium_program SET epoch = epoch + 1, owner = NULL, status = {status}, wake_at = {now}

@@ -42,10 +42,11 @@ internal sealed partial record StoreTable(string Name, string Size)
         """;
 
     /// <summary>A retry can need all the history of a program that has open failures.</summary>
-    private const string HistoryEnd = """
-        (SELECT p.history_end FROM iridium_program p
-            WHERE p.instance = @instance AND p.unobserved_failures <= p.dismissed_failures)
-        """;
+    private const string HistoryEnd =
+        $"(SELECT p.history_end FROM iridium_program p WHERE p.instance = @instance AND {HasNoFailure})";
+
+    private const string HasNoFailure =
+        "(SELECT 1 FROM iridium_run f WHERE f.instance = @instance AND f.status = 'failed' LIMIT 1) IS NULL";
 
     /// <summary>
     /// The catalog. An ended program is not history while it has a result: without that, a repeated call would run
@@ -58,8 +59,8 @@ internal sealed partial record StoreTable(string Name, string Size)
         )
         {
             History = (
-                """
-                @ended_at IS NOT NULL AND @wake_at IS NULL AND @unobserved_failures <= @dismissed_failures
+                $"""
+                @ended_at IS NOT NULL AND @wake_at IS NULL AND {HasNoFailure}
                     AND (SELECT 1 FROM iridium_call c WHERE c.tenant = @tenant AND c.instance = @instance
                     AND c.handled_at IS NULL LIMIT 1) IS NULL
                 """,
@@ -139,11 +140,12 @@ internal sealed partial record StoreTable(string Name, string Size)
         {
             IsPaged = true,
             IsCounted = "@event IS NULL",
-            History = ("@ended_at IS NOT NULL", "@started_at"),
+            History = ("@ended_at IS NOT NULL AND @status <> 'failed'", "@started_at"),
             Deployment = "@deployment",
             IsDeletedWithProgram = true,
             IsDeletedWithTenant = true,
             ExpiresAt = "expires_at",
+            MayExpire = "status <> 'failed'",
         },
         new("iridium_inbox", "200 + 2 * #key + 2 * #target + 2 * #awaits + #function + #reason + #arguments")
         {
@@ -165,6 +167,9 @@ internal sealed partial record StoreTable(string Name, string Size)
 
     /// <summary>An expression for the name of the deployment that has caused a row.</summary>
     public string Deployment { get; init; } = "CAST(NULL AS TEXT)";
+
+    /// <summary>The condition that a row is deleted at its <see cref="ExpiresAt"/>.</summary>
+    public string MayExpire { get; init; } = "TRUE";
 
     /// <summary>The condition that a row counts at all.</summary>
     public string IsCounted { get; init; } = "TRUE";

@@ -331,8 +331,6 @@ CREATE TABLE iridium_program (
     fuel INTEGER NOT NULL DEFAULT 0,
     memory_bytes INTEGER NOT NULL DEFAULT 0,
     failures INTEGER NOT NULL DEFAULT 0,
-    unobserved_failures INTEGER NOT NULL DEFAULT 0, -- Those that no caller has seen.
-    dismissed_failures INTEGER NOT NULL DEFAULT 0, -- How many of those were dismissed or retried.
     held_version INTEGER NOT NULL DEFAULT 0, -- It is upgraded only to versions after this one.
     old_calls INTEGER NOT NULL DEFAULT 0,   -- The set of its template's old host functions that it can still call.
     waits_at BLOB,                          -- The file and line.
@@ -474,7 +472,6 @@ CREATE TABLE iridium_label (
     kind TEXT NOT NULL CHECK (kind IN ('label', 'failure_group')),
     term BLOB NOT NULL,                     -- What a search gives: key=value, or the group's id.
     name TEXT NOT NULL,                     -- The program's, so that the index is in the order of a list.
-    ordinal INTEGER,                        -- That of the program's latest unobserved failure in the group.
     PRIMARY KEY (tenant, instance, kind, term)
 );
 -- Lists by label or by group.
@@ -513,7 +510,7 @@ CREATE TABLE iridium_occurrence (
     version INTEGER NOT NULL,
     failed_at TIMESTAMP NOT NULL,
     times INTEGER NOT NULL,
-    ordinal INTEGER,                        -- Which of its program's unobserved failures it is, if it is one.
+    run INTEGER,                            -- The key of its run, if that is an open failure.
     depth INTEGER,                          -- How many events in a row have caused that one.
     type BLOB NOT NULL,
     place BLOB NOT NULL,
@@ -531,9 +528,7 @@ CREATE TABLE iridium_failure (
     first_at TIMESTAMP NOT NULL,
     last_at TIMESTAMP NOT NULL,
     health TEXT NOT NULL DEFAULT 'closed' CHECK (health IN ('closed', 'opened', 'announced')), -- See HealthSweep.
-    open_instance INTEGER,                  -- These two name one of its open failures.
-    open_ordinal INTEGER,                   -- While that stays open, no other is looked for.
-    open_event INTEGER,                     -- In their place, an event that waits because top-level code has failed.
+    open_event INTEGER,                     -- An event that waits because top-level code has failed.
     depth INTEGER,                          -- That of the failure which has opened it.
     program TEXT NOT NULL,                  -- That of the last failure, as is the message.
     type BLOB NOT NULL,
@@ -657,8 +652,11 @@ CREATE TABLE iridium_run (
     program TEXT NOT NULL,
     key INTEGER NOT NULL,                   -- A hash that identifies its call within the program.
     retry INTEGER NOT NULL DEFAULT 0,       -- Which retry of that call has replaced it, from 1; 0 for the latest run.
-    status TEXT NOT NULL CHECK (status IN
-        ('queued', 'running', 'waiting', 'succeeded', 'failed', 'retried', 'dismissed', 'cancelled', 'skipped')),
+    -- 'failed' is an open failure. 'raised' is listed as failed too, but its caller has received the exception.
+    status TEXT NOT NULL CHECK (status IN ('queued', 'running', 'waiting', 'succeeded', 'failed', 'raised', 'retried',
+        'dismissed', 'cancelled', 'skipped')),
+    holds_events BOOLEAN NOT NULL DEFAULT FALSE, -- While it is failed, its instance's events and timers wait.
+    failure_group TEXT NOT NULL DEFAULT '', -- The id of its failure's group, once the sweep has chosen that.
     instance INTEGER,                       -- The program whose end or deletion can still change the row.
     event INTEGER,                          -- The number of its event, or of the event whose handler has set or sent it.
     handler TEXT,                           -- The function that gets that event; null for a timer or a send.
@@ -691,10 +689,14 @@ CREATE INDEX iridium_run_deployment_status ON iridium_run (tenant, deployment, s
 CREATE INDEX iridium_run_event ON iridium_run (tenant, event, number);
 -- The calls, timers and sends of a subject.
 CREATE INDEX iridium_run_subject ON iridium_run (tenant, subject, number) WHERE subject IS NOT NULL;
--- The runs that a program's end cancels, or that a dismissal or a deletion changes.
+-- The runs that a program's end cancels, or that its deletion changes.
 CREATE INDEX iridium_run_instance ON iridium_run (tenant, instance) WHERE instance IS NOT NULL;
 -- The runs of calls and timers that have expired.
-CREATE INDEX iridium_run_expiry ON iridium_run (expires_at) WHERE expires_at IS NOT NULL;
+CREATE INDEX iridium_run_expiry ON iridium_run (expires_at) WHERE expires_at IS NOT NULL AND status <> 'failed';
+-- The open failures of a program, and the one that holds its events.
+CREATE INDEX iridium_run_failed ON iridium_run (instance, holds_events) WHERE status = 'failed';
+-- Whether a group has an open failure.
+CREATE INDEX iridium_run_group ON iridium_run (tenant, deployment, failure_group) WHERE status = 'failed';
 
 -- The one queue of what programs have yet to receive. An instance gets its events in the order of their positions. The
 -- other kinds are notices, which pass them. InboxKind and InboxState explain the names.
@@ -717,6 +719,7 @@ CREATE TABLE iridium_inbox (
     position INTEGER,
     published_at TIMESTAMP,                 -- The instance's later timers wait for it.
     is_serial BOOLEAN NOT NULL DEFAULT FALSE,
+    is_redelivered BOOLEAN NOT NULL DEFAULT FALSE, -- Its run takes the place of an earlier one.
     routing INTEGER,                        -- A hash of the handlers from which the function was chosen.
     pinned_version INTEGER,                 -- The version of those, if its instance stays on another than it should.
     -- Only a notice has these.

@@ -86,7 +86,7 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
             return new PageRead(queue, page with { LatestDeletion = deletion });
         });
 
-    void IInboxHost.Send(InboxQueue queue, InboxRow row, InboxPage page) => Run(new Aborted(queue), async store =>
+    void IInboxHost.Send(InboxQueue queue, InboxRow row, InboxPage page) => Run(new Aborted(queue), async _ =>
         {
             if (row.Kind == InboxKind.Health)
                 return new Answered(queue, await _parts.Health.CallAsync(row).ConfigureAwait(false));
@@ -97,7 +97,7 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
             else if (row.Kind == InboxKind.Event)
                 tenant.Pay(DeliveryTime);
             IResponse response = await _parts
-                .Requests.RunInBackgroundAsync(tenant.Requests, () => SendAsync(store, row, page), DeliveryTime)
+                .Requests.RunInBackgroundAsync(tenant.Requests, () => SendAsync(row, page), DeliveryTime)
                 .ConfigureAwait(false);
             return new Answered(queue, response);
         });
@@ -140,14 +140,12 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
 
     void IInboxScanHost.Complete(object waiter) => ((TaskCompletionSource)waiter).TrySetResult();
 
-    private async Task<IResponse> SendAsync(ProgramStore store, InboxRow row, InboxPage page)
+    private async Task<IResponse> SendAsync(InboxRow row, InboxPage page)
     {
         IRequest body = InboxPolicy.RequestOf(row, page.Subscriber);
-        if (body is FailuresClosed && await store.FindProgramAsync(row.Target).ConfigureAwait(false) is { } program)
-            body = new FailuresClosed(program.Instance, program.DismissedFailures);
         if (
             body is Invoke { Event: { } mark, Function: not "" } call
-            && await IsOverQuotaAsync(store, row).ConfigureAwait(false)
+            && await IsOverQuotaAsync(row).ConfigureAwait(false)
         )
             body = call with { Event = mark with { IsOverQuota = true } };
         // Only an event that may start a handler creates its instance. A watcher that was deleted stays deleted.
@@ -172,12 +170,12 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
     /// A redelivery counts as started, because a failed run keeps its bytes until its repair. A health event passes
     /// too, or a full tenant's script could not report that it is full.
     /// </remarks>
-    private async ValueTask<bool> IsOverQuotaAsync(ProgramStore store, InboxRow row)
+    private async ValueTask<bool> IsOverQuotaAsync(InboxRow row)
     {
         Tenant tenant = await _parts.Tenants.GetAsync(row.Target.Tenant).ConfigureAwait(false);
         return await tenant.IsFullAsync(StorageNeed.Start).ConfigureAwait(false)
             && !EventNames.HealthTypes.Contains(StoredEvent.Parser.ParseFrom(row.Payload).Type)
-            && !await store.Runs.HasRetriedAsync(row.Target, row.Event).ConfigureAwait(false);
+            && !row.IsRedelivered;
     }
 
     /// <summary>Like <see cref="Run"/>, with a permit of the tenant that the operation is for.</summary>

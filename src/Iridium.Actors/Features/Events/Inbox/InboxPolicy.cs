@@ -24,7 +24,7 @@ internal static class InboxPolicy
             InboxKind.Event => CallOf(row, subscriber!),
             InboxKind.Watch => new Invoke(row.Function, row.Payload!, CallMode.OneWay) { IdempotencyKey = row.Key },
             InboxKind.Result => new CheckCall(row.Call),
-            InboxKind.Dismissal => new FailuresClosed(Instance: 0, Dismissed: 0),
+            InboxKind.Dismissal => new FailuresClosed(),
             _ => new CheckHostCall(row.Call),
         };
 

@@ -92,6 +92,9 @@ internal sealed record InboxRow(ProgramId Target, string Key, InboxKind Kind, lo
 
     public bool IsSerial { get; init; }
 
+    /// <inheritdoc cref="EventMark.IsRedelivered"/>
+    public bool IsRedelivered { get; init; }
+
     /// <summary>The <see cref="Subscriber.Routing"/> by which its handler was chosen.</summary>
     public long Routing { get; init; }
 

@@ -55,10 +55,11 @@ internal sealed class InboxTable(SqlDatabase database)
     private sealed record Reading(InboxQueue Queue, long From, bool IsLarge);
 
     /// <summary>Selects the events <c>n</c> of an instance from a position on, in their order.</summary>
+    /// <remarks>It starts one earlier, because a failed serial event returns just before those that it holds.</remarks>
     public static SqlText EventsOf(SqlText tenant, string target, long from = 0) =>
         $"""
             FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
-            WHERE n.tenant = {tenant} AND n.target = {target} AND n.kind = 'event' AND n.position >= {from}
+            WHERE n.tenant = {tenant} AND n.target = {target} AND n.kind = 'event' AND n.position >= {from - 1}
             ORDER BY n.position, n.number
             """;
 
@@ -309,11 +310,23 @@ internal sealed class InboxTable(SqlDatabase database)
         return new DueRow(queue, position ?? 0, row.Time("due_at"), row.Long("number"));
     }
 
-    private static SqlText RowOf(ProgramId program, AcceptedEvent accepted) =>
-        $"""
+    /// <remarks>
+    /// An event can be on its way while the failed one before it is redelivered, and must not pass that one when its
+    /// instance is no longer held.
+    /// </remarks>
+    private static SqlText RowOf(ProgramId program, AcceptedEvent accepted)
+    {
+        SqlText isFirst = $"""
+            AND (SELECT 1 FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
+                WHERE n.tenant = iridium_inbox.tenant AND n.target = iridium_inbox.target AND n.kind = 'event'
+                    AND n.position = iridium_inbox.position - 1 AND n.is_redelivered LIMIT 1) IS NULL
+            """;
+        return $"""
             FROM iridium_inbox WHERE tenant = {TenantTable.IdOf(program.Tenant)} AND key = {accepted.Key}
                 AND {Db.Unindexed("target")} = {program.Name}
+                {SqlText.If(accepted.IsNew && !EventNames.IsOwnName(program.Name), isFirst)}
             """;
+    }
 
     /// <remarks>It does not wait for a lock, because the changes of all tenants share a transaction.</remarks>
     private static SqlText Unchanged(InboxRow row) =>
@@ -351,7 +364,7 @@ internal sealed class InboxTable(SqlDatabase database)
         SqlText ofEvent = $"FROM iridium_event e WHERE e.tenant = n.tenant AND e.number = n.event";
         return $"""
             n.key, n.kind, n.number, n.revision, n.state, n.attempts, n.function, n.call_number, n.position,
-                n.event, n.published_at, n.is_serial, n.routing, n.pinned_version,
+                n.event, n.published_at, n.is_serial, n.is_redelivered, n.routing, n.pinned_version,
                 (n.attempts > 0 AND n.due_at IS NOT NULL AND n.due_at > {Db.Now}) AS is_early,
                 CASE WHEN n.kind = 'event' THEN (SELECT e.data {ofEvent} AND length(e.data) <= {maxBytes})
                     WHEN length(n.arguments) <= {maxBytes} THEN n.arguments END AS payload
@@ -373,6 +386,7 @@ internal sealed class InboxTable(SqlDatabase database)
             Event = row.LongOrNull("event") ?? 0,
             PublishedAt = row.TimeOrNull("published_at") ?? default,
             IsSerial = row.Bool("is_serial"),
+            IsRedelivered = row.Bool("is_redelivered"),
             Routing = row.LongOrNull("routing") ?? 0,
             PinnedVersion = (int?)row.LongOrNull("pinned_version"),
         };

@@ -1,0 +1,93 @@
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Events;
+using Iridium.Runtime.Events;
+using Iridium.Runtime.Runs;
+
+namespace Iridium.Actors.Features.Runs;
+
+/// <summary>Finds and closes open failures, which are the runs whose status is <c>failed</c>.</summary>
+/// <remarks>
+/// A retry, a redelivery and a dismissal each lock the run's program, and take effect only if none of the others has
+/// closed the run. So exactly one of them wins.
+/// </remarks>
+internal static class RunRepairs
+{
+    /// <summary>Selects the open failures <c>f</c> of a program.</summary>
+    public static SqlText FailedOf(SqlText instance) =>
+        $"FROM iridium_run f {Db.Index("iridium_run_failed")} WHERE f.instance = {instance} AND f.status = 'failed'";
+
+    /// <summary>Returns the condition that a program has an open failure.</summary>
+    public static SqlText HasFailed(SqlText instance) => $"EXISTS (SELECT 1 {FailedOf(instance)})";
+
+    /// <summary>Returns an expression for the <see cref="FailureState.Holder"/> of a program.</summary>
+    public static SqlText HolderOf(SqlText instance) =>
+        $"(SELECT f.handler {FailedOf(instance)} AND f.holds_events = TRUE LIMIT 1)";
+
+    /// <summary>Returns the condition that a repair or a dismissal has closed a run.</summary>
+    public static SqlText IsClosed(ProgramRecord program, long key) =>
+        $"""
+            EXISTS (SELECT 1 FROM iridium_run WHERE {RunTable.IsOfCall(program, key)} AND retry = 0
+                AND {Db.Unindexed("status")} IN ('retried', 'dismissed'))
+            """;
+
+    /// <summary>Returns a query for each run that a commit retries. It finds a row unless the run is closed.</summary>
+    public static IEnumerable<SqlStatement> LockRetried(SqlTransaction transaction, ProgramCommit commit)
+    {
+        foreach (ProgramRun run in commit.Runs.Where(run => run.Status == RunStatus.Retried))
+        {
+            transaction.Add<long>(
+                $"SELECT 1 FROM iridium_program WHERE instance = {commit.Program.Instance} {Db.Lock}"
+            );
+            yield return transaction.Add<long>($"SELECT 1 WHERE NOT {IsClosed(commit.Program, run.Key)}");
+        }
+    }
+
+    /// <summary>Reads a program's open failures, after a commit has written its runs.</summary>
+    /// <remarks>
+    /// After a program's end, only a redelivery can repair a run. One that it cannot start is dismissed, and the others
+    /// do not hold a successor.
+    /// </remarks>
+    public static SqlQuery<FailureState> ReadAfter(SqlTransaction transaction, PendingCommit pending)
+    {
+        SqlText instance = $"{pending.Instance}";
+        if (pending.HasEnded)
+            Change(
+                transaction,
+                pending.Instance,
+                $"holds_events = FALSE, status = CASE WHEN handler IS NULL THEN 'dismissed' ELSE status END"
+            );
+        return transaction.Add(
+            $"SELECT {HasFailed(instance)} AS has_open, {HolderOf(instance)} AS holder",
+            row => new FailureState(row.Bool("has_open"), row.TextOrNull("holder"))
+        );
+    }
+
+    /// <summary>Dismisses the open failures of a program that the transaction has locked.</summary>
+    public static void Dismiss(SqlTransaction transaction, ProgramRecord program)
+    {
+        Change(transaction, program.Instance, $"status = 'dismissed'");
+        Release(transaction, program);
+    }
+
+    /// <summary>Lets a locked program go on, after failures were closed without its activation.</summary>
+    public static void Release(SqlTransaction transaction, ProgramRecord program)
+    {
+        transaction.Add(
+            $"""
+            UPDATE iridium_program SET status = CASE WHEN waits_at IS NULL THEN 'idle' ELSE 'waiting' END
+            WHERE instance = {program.Instance} AND {Db.Unindexed("status")} = 'failing'
+                AND NOT {HasFailed($"{program.Instance}")}
+            """
+        );
+        Notices.AnnounceDismissal(transaction, program);
+    }
+
+    private static void Change(SqlTransaction transaction, long instance, SqlText assignments) =>
+        transaction.Add(
+            $"""
+            UPDATE iridium_run {Db.Index("iridium_run_failed")} SET {assignments}
+            WHERE instance = {instance} AND status = 'failed'
+            """
+        );
+}
