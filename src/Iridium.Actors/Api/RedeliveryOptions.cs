@@ -13,6 +13,7 @@ public sealed record RedeliveryOptions
     public string? Event { get; init; }
 
     /// <summary>Whether failed and cancelled runs start anew too, which repeats their effects.</summary>
+    /// <remarks>That includes the failed timers and sends of the same time, subject or event.</remarks>
     public bool Again { get; init; }
 
     /// <summary>The most events to examine in a second; <see langword="null"/> for no limit.</summary>
@@ -25,7 +26,7 @@ public sealed record RedeliveryOptions
 /// <summary>What a redelivery would do.</summary>
 public sealed record RedeliveryPreview
 {
-    /// <summary>How many events it would deliver.</summary>
+    /// <summary>How many events, timers and sends it would deliver.</summary>
     public long Count { get; init; }
 
     /// <summary>Whether all selected events were examined. A preview stops after 100,000.</summary>

@@ -171,7 +171,7 @@ internal sealed class GuardianActor : ReceiveActor
                 node.Options.Limits,
                 submitted: () => actor.Tell(new ActivationCommand.Continue(), ActorRefs.NoSender)
             );
-            return new HostCallRunner(activation, functions, operations, node.Transmitter, settings, node.Clock, actor);
+            return new HostCallRunner(activation, functions, operations, node.Transmitter, settings, actor);
         }
     }
 

@@ -113,6 +113,12 @@ internal sealed class RunLog(ProgramRuntime runtime)
         };
     }
 
+    public static ProgramFailure FailureOfSend(string function, string outcome, DateTimeOffset at) =>
+        new(at, "", "Undelivered", $"It has sent a call of {function}(). {outcome}", "");
+
+    public static string OutcomeOfSend(Failed refusal) =>
+        Excerpt.Of($"It was not delivered. {refusal.Message}", MaxMessage);
+
     /// <summary>Returns the run of a background task that has failed.</summary>
     public static ProgramRun OfTask(long key, ProgramFailure failure) =>
         new(key, new RunCause { Trigger = "Task", Function = Excerpt.Of(failure.Function) }, failure.Time, 0)
@@ -197,7 +203,7 @@ internal sealed class RunLog(ProgramRuntime runtime)
                 ? run with
                 {
                     Status = RunStatus.Failed,
-                    Outcome = Excerpt.Of($"It was not delivered. {failure.Message}", MaxMessage),
+                    Outcome = OutcomeOfSend(failure),
                 }
                 : run with
                 {

@@ -165,6 +165,44 @@ public sealed class RedeliveryTests : EventTest
         await RunsAsync(RunStatus.Retried, 1);
     }
 
+    [Theory, InlineData(""), InlineData(PerSubject)]
+    public async Task A_failed_timer_starts_anew_with_its_arguments_and_variables_and_without_its_handler(string form)
+    {
+        string source =
+            "seen = []\ndef ring(text): note(text + seen[0] + str(1 // 0))\n"
+            + Handler("copy", form, "note('set'); seen.append('!'); send(ring, event.data, after=0.01)");
+        await DeployAsync("app", source);
+        await PublishAllAsync("x");
+        await RunsAsync(RunStatus.Failed, 1);
+        await DeployAsync("app", source.Replace("1 // 0", "1"));
+        var again = new RedeliveryOptions { Event = (await Client.ListEventsAsync().FirstAsync()).Id, Again = true };
+
+        Assert.Equal(0, await RedeliverAsync(All));
+        Assert.Equal(1, await RedeliverAsync(again));
+
+        await NotesAsync("set", "x!1");
+        await RunsAsync(RunStatus.Succeeded, 2);
+        Assert.Equal(3, await Client.ListRunsAsync(new() { Subject = "a" }).CountAsync());
+    }
+
+    [Fact]
+    public async Task A_failed_send_fails_again_until_its_target_exists()
+    {
+        await DeployAsync("app", Handler("copy", PerSubject, "send(instance('other').take, event.data)"));
+        await PublishAllAsync("x");
+        await RunsAsync(RunStatus.Failed, 1);
+        Assert.Equal(1, await RedeliverAsync(All with { Again = true }));
+        await RunsAsync(RunStatus.Failed, 1);
+        await DeployAsync("other", "def take(text): note(text)");
+
+        Assert.Equal(1, await RedeliverAsync(All with { Again = true }));
+
+        await NotesAsync("x");
+        await RunsAsync(RunStatus.Queued, 0);
+        await RunsAsync(RunStatus.Retried, 2);
+        Assert.Equal(0, (await Client.GetProgram("app", "a").DescribeAsync()).OpenFailures);
+    }
+
     [Theory, InlineData(false), InlineData(true)]
     public async Task A_retry_loses_to_a_repair_that_has_closed_its_run(bool isDismissed)
     {

@@ -234,15 +234,12 @@ internal sealed class ActivationMachine
         Continue();
     }
 
-    /// <param name="undelivered">The failure of a send that the input completes.</param>
-    public void OnInput(StepInput input, ProgramFailure? undelivered = null)
+    public void OnInput(StepInput input)
     {
         if (_phase > Phase.Running)
             return;
         _inputs.Add(input with { At = _host.Now });
         _passivator.NoteOutcome();
-        if (undelivered is not null)
-            _row.SetLastFailure(undelivered);
         Continue();
     }
 

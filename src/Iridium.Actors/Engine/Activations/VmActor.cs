@@ -145,7 +145,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
                 _machine.OnAccepted(accepted);
                 break;
             case StepInput input:
-                _machine.OnInput(input, _parts.Effects.HostCalls.Complete(input));
+                _parts.Effects.HostCalls.Complete(input);
+                _machine.OnInput(input);
                 break;
             case ActivationTimer timer:
                 _machine.OnTimer(timer);

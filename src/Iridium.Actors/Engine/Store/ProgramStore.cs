@@ -122,6 +122,8 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
 
     public UsageSamples Usage { get; } = new(database);
 
+    public CallRedeliveries RedeliveredCalls => new(database, options.HistoryRetention);
+
     public Sweeper Sweeper => new(this, options);
 
     /// <summary>

@@ -67,8 +67,7 @@ internal sealed record ProgramRecord(
     /// <summary>How many of its runs were open failures when the row was read.</summary>
     public long OpenFailures { get; init; }
 
-    /// <summary>See <see cref="FailureState.Holder"/>.</summary>
-    public string? Holder { get; init; }
+    public FailureState Failures { get; init; } = FailureState.None;
 
     /// <summary>Its history and output, if it has no row because its run has taken its place.</summary>
     public PackedInstance? Packed { get; init; }
@@ -299,8 +298,8 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
     /// <summary>The key of a call that the commit retries, and whose failure is no longer its result.</summary>
     public string? ReopenedCall { get; init; }
 
-    /// <summary>Whether the program had an open failure when its writer last looked. Only a commit opens one.</summary>
-    public bool HadFailures { get; init; } = Program.OpenFailures > 0;
+    /// <summary>Whether the program had an open failure when its writer last looked.</summary>
+    public bool HadFailures { get; init; } = Program.Failures.HasOpen;
 
     public bool MayHaveFailures => HadFailures || Runs.Any(run => run.IsOpenFailure);
 

@@ -72,6 +72,17 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? p
     public Task<byte[]?> FindDataAsync(long number) =>
         database.FindAsync<byte[]>($"SELECT data FROM iridium_event WHERE tenant = {Owner} AND number = {number}");
 
+    /// <summary>An archive does not have the redelivery of a timer or a send, so that needs a repair again.</summary>
+    private static ProgramRun FailIfQueued(ProgramRun run) =>
+        run.Status == RunStatus.Queued
+            ? run with
+            {
+                Status = RunStatus.Failed,
+                EndedAt = run.StartedAt,
+                Outcome = "It was exported before its redelivery.",
+            }
+            : run;
+
     /// <summary>When the export began, unless it is a move. No copy would end a call that begins later.</summary>
     public DateTimeOffset? Began { get; init; }
 
@@ -82,9 +93,10 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? p
             SELECT r.*, COALESCE(e.id_hash, 0) AS id_hash, COALESCE(e.source_hash, 0) AS source_hash,
                 COALESCE(e.content_hash, 0) AS content_hash
             FROM iridium_run r LEFT JOIN iridium_event e ON e.tenant = r.tenant AND e.number = r.event
-            WHERE r.tenant = {Owner} AND r.number > {after?.Number ?? 0} AND r.status <> 'queued'
+            WHERE r.tenant = {Owner} AND r.number > {after?.Number ?? 0}
+                AND (r.status <> 'queued' OR r.call IS NOT NULL)
                 AND (e.number IS NOT NULL OR (r.event IS NULL
-                    AND (r.status = 'failed' OR (r.ended_at IS NULL {IsOlder}))
+                    AND (r.status IN ('failed', 'queued') OR (r.ended_at IS NULL {IsOlder}))
                     AND (SELECT {CatalogTable.IsVisible} FROM iridium_program p WHERE p.instance = r.instance)))
                 {SqlText.If(program is not null, $"AND r.program = {program}")}
             ORDER BY r.number LIMIT {Page}
@@ -97,7 +109,7 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? p
                     row.TextOrNull("handler"),
                     row.Long("retry"),
                     row.LongOrNull("instance") is not null,
-                    RunTable.Read(row) with
+                    FailIfQueued(RunTable.Read(row)) with
                     {
                         Call = row.BytesOrNull("call"),
                     }

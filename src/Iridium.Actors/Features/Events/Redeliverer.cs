@@ -30,7 +30,7 @@ internal sealed class Redeliverer(string tenant, NodeServices node, ProgramStore
             async last => await _table.ExamineAsync(scope, last?.Number ?? 0, PreviewPage).ConfigureAwait(false),
             cancellationToken
         );
-        (long examined, long count) = (0, 0);
+        (long examined, long count) = (0, scope.Calls);
         (HashSet<string> affected, HashSet<string> overtaken) = ([], []);
         await foreach (ExaminedEvent logged in events.Take(MaxPreviewed).ConfigureAwait(false))
         {
@@ -56,7 +56,7 @@ internal sealed class Redeliverer(string tenant, NodeServices node, ProgramStore
     {
         RedeliveryScope scope = await ScopeOfAsync(deployment, options).ConfigureAwait(false);
         Tenant owner = await AdmitAsync().ConfigureAwait(false);
-        long total = await _table.CountAsync(scope).ConfigureAwait(false);
+        long total = scope.Calls + await _table.CountAsync(scope).ConfigureAwait(false);
         long id = node.Environment.NewAscendingId();
         JobRecord job = JobRecord.New(id, JobAction.Redeliver, tenant, deployment, options.Rate, total, node.Clock.Now);
         await _table.StartAsync(job, scope, owner.Limits.MaxConcurrentJobs).ConfigureAwait(false);
@@ -64,7 +64,7 @@ internal sealed class Redeliverer(string tenant, NodeServices node, ProgramStore
         return job.Description;
     }
 
-    /// <returns>The number of events that it has examined.</returns>
+    /// <returns>The number of events or calls that it has examined.</returns>
     public async Task<int> StepAsync(JobRecord job, int limit)
     {
         if (await _table.FindScopeAsync(job).ConfigureAwait(false) is not { } scope)
@@ -76,6 +76,16 @@ internal sealed class Redeliverer(string tenant, NodeServices node, ProgramStore
         catch (TenantSuspendedException obstacle) when (scope.IsOfRollout)
         {
             throw new StepPostponedException(obstacle);
+        }
+        if (
+            scope.Calls > 0
+            && await store.RedeliveredCalls.StepAsync(job, scope, limit, node.Clock.Now).ConfigureAwait(false)
+                is > 0
+                    and var calls
+        )
+        {
+            node.Inbox.NudgeNotices(tenant);
+            return calls;
         }
         List<ExaminedEvent> page = await _table.StepAsync(job, scope, limit, node.Clock.Now).ConfigureAwait(false);
 

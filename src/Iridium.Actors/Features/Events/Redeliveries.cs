@@ -25,6 +25,9 @@ internal sealed record RedeliveryScope(
     /// <inheritdoc cref="RedeliveryOptions.Run"/>
     public long? Run { get; init; }
 
+    /// <summary>How many failed timers and sends it has found at its start.</summary>
+    public long Calls { get; init; }
+
     /// <summary>The types that it leaves out, because an earlier version has subscribed to them.</summary>
     public string[] FormerPatterns { get; init; } = [];
 
@@ -58,11 +61,18 @@ internal sealed class Redeliveries(SqlDatabase database)
     {
         long lastEvent = await LastAsync("iridium_event").ConfigureAwait(false);
         long lastRun = options.Again ? await LastAsync("iridium_run").ConfigureAwait(false) : 0;
-        return new RedeliveryScope(tenant, deployment, options.Since, options.Subject, lastEvent, lastRun)
+        var scope = new RedeliveryScope(tenant, deployment, options.Since, options.Subject, lastEvent, lastRun)
         {
             Event = options.Event,
             Run = options.Run,
         };
+        SqlText calls = $"SELECT COUNT(*) {CallRedeliveries.FailedIn(scope)}";
+        return options.Again
+            ? scope with
+            {
+                Calls = await database.FindAsync<long>(calls).ConfigureAwait(false),
+            }
+            : scope;
 
         Task<long> LastAsync(string table) =>
             database.FindAsync<long>(
@@ -141,12 +151,7 @@ internal sealed class Redeliveries(SqlDatabase database)
         {
             // A deletion also locks programs before their tenant.
             Dictionary<long, ProgramRecord> programs = await LockProgramsAsync(transaction, scope, job, limit);
-            long? locked = await TenantTable.LockAsync(transaction, scope.Tenant);
-            await PauseTable.RequireNoTransferAsync(transaction, scope.Tenant);
-            SqlText take = $"""
-                UPDATE iridium_job SET step = step + 1 WHERE id = {job.Id} AND step = {job.Step} AND status = 'running'
-                """;
-            if (locked is not { } tenant || await transaction.ExecuteAsync(take) == 0)
+            if (await TakeStepAsync(transaction, job, scope) is not { } tenant)
                 return [];
             List<ExaminedEvent> page = await ExamineAsync(transaction, scope, PositionOf(job), limit);
             // A run that has ended since the step began is left alone, because its program is not locked.
@@ -169,6 +174,16 @@ internal sealed class Redeliveries(SqlDatabase database)
             static JobOutcomeStatus? OutcomeOf(ExaminedEvent logged) =>
                 logged.Deliveries.Length > 0 ? JobOutcomeStatus.Succeeded : JobOutcomeStatus.Skipped;
         });
+
+    /// <summary>Locks a job's tenant, and returns its id; null if the step is taken, or the job has ended.</summary>
+    public static async ValueTask<long?> TakeStepAsync(SqlTransaction transaction, JobRecord job, RedeliveryScope scope)
+    {
+        long? tenant = await TenantTable.LockAsync(transaction, scope.Tenant);
+        await PauseTable.RequireNoTransferAsync(transaction, scope.Tenant);
+        SqlText take =
+            $"UPDATE iridium_job SET step = step + 1 WHERE id = {job.Id} AND step = {job.Step} AND status = 'running'";
+        return tenant is not null && await transaction.ExecuteAsync(take) > 0 ? tenant : null;
+    }
 
     private static SqlStatement Insert(SqlTransaction transaction, JobRecord job, RedeliveryScope scope)
     {
@@ -225,7 +240,7 @@ internal sealed class Redeliveries(SqlDatabase database)
             ProgramRecord program = programs[failed.Instance!.Value];
             RunRepairs.Release(transaction, program);
             // The event that has been first is about to be second, where no commit would end its long pause.
-            if (program.Holder is not null && !EventNames.IsOwnName(failed.Program))
+            if (program.Failures.Holder is not null && !EventNames.IsOwnName(failed.Program))
                 InboxTable.Wake(transaction, program.Id);
         }
         foreach (ExaminedEvent logged in page)

@@ -31,8 +31,10 @@ internal static class RedeliveryRules
             return scope.Run is null ? [.. wanted.Select(route => new Redelivery(route, Replaced: null))] : [];
         // A run that has succeeded keeps that status when it is repeated.
         runs = Array.FindAll(runs, run => run.Status != RunStatus.Succeeded || !WasRepeated(run));
-        // While one handler needs a repair, or is being repaired, the others do not repeat their effects.
-        bool repeatsAll = scope.Event is not null && runs.All(run => IsDone(run) && run.Number <= scope.LastRun);
+        // While one of its runs needs a repair, or is being repaired, the others do not repeat their effects.
+        bool repeatsAll =
+            scope is { Event: not null, Run: null, Calls: 0 }
+            && runs.All(run => IsDone(run) && run.Number <= scope.LastRun);
         HashSet<string> served = [.. runs.Where(run => !IsOpen(run)).Select(run => run.Handler)];
         // If a handler that has had the event is gone, any other name can be that handler, as after a rollback.
         bool mayRepeat = !served.All(IsWanted);
@@ -66,7 +68,7 @@ internal static class RedeliveryRules
             && (
                 run is { Status: RunStatus.Skipped or RunStatus.Cancelled, HasStarted: false }
                 || (run.Status is RunStatus.Failed or RunStatus.Cancelled && run.Number <= scope.LastRun)
-                || (repeatsAll && scope.Run is null)
+                || repeatsAll
             );
 
         bool WasRepeated(PastRun run) => runs.Any(other => other.Number > run.Number && other.Handler == run.Handler);

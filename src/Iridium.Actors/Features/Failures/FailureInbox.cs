@@ -50,12 +50,7 @@ internal sealed class FailureInbox(SqlDatabase database)
     /// <summary>An archive has no groups. Without one, a deployment that arrives failing would never recover.</summary>
     public static void AppendImported(SqlTransaction transaction, long tenant)
     {
-        transaction.Add(
-            $"""
-            UPDATE iridium_program AS p SET status = 'failing'
-            WHERE tenant = {tenant} AND status IN ('idle', 'waiting') AND {RunRepairs.HasFailed($"p.instance")}
-            """
-        );
+        RunRepairs.MarkFailing(transaction, $"tenant = {tenant}");
         transaction.Add(
             $"""
             INSERT INTO iridium_occurrence

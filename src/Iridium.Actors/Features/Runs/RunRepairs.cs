@@ -20,9 +20,16 @@ internal static class RunRepairs
     /// <summary>Returns the condition that a program has an open failure.</summary>
     public static SqlText HasFailed(SqlText instance) => $"EXISTS (SELECT 1 {FailedOf(instance)})";
 
-    /// <summary>Returns an expression for the <see cref="FailureState.Holder"/> of a program.</summary>
-    public static SqlText HolderOf(SqlText instance) =>
-        $"(SELECT f.handler {FailedOf(instance)} AND f.holds_events = TRUE LIMIT 1)";
+    /// <summary>What <see cref="Read"/> needs from a program <c>p</c>.</summary>
+    /// <remarks>A failed timer that is on its way back must still find its instance, with its variables.</remarks>
+    public static readonly SqlText Columns = $"""
+        ({HasFailed($"p.instance")} OR (p.last_failure IS NOT NULL AND EXISTS (
+            SELECT 1 FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
+            WHERE n.tenant = p.tenant AND n.target = p.name AND n.kind = 'call'))) AS has_open,
+        (SELECT f.handler {FailedOf($"p.instance")} AND f.holds_events = TRUE LIMIT 1) AS holder
+        """;
+
+    public static FailureState Read(SqlRow row) => new(row.Bool("has_open"), row.TextOrNull("holder"));
 
     /// <summary>Returns the condition that a repair or a dismissal has closed a run.</summary>
     public static SqlText IsClosed(ProgramRecord program, long key) =>
@@ -50,17 +57,16 @@ internal static class RunRepairs
     /// </remarks>
     public static SqlQuery<FailureState> ReadAfter(SqlTransaction transaction, PendingCommit pending)
     {
-        SqlText instance = $"{pending.Instance}";
         if (pending.HasEnded)
             Change(
                 transaction,
                 pending.Instance,
-                $"holds_events = FALSE, status = CASE WHEN handler IS NULL THEN 'dismissed' ELSE status END"
+                $"""
+                holds_events = FALSE,
+                status = CASE WHEN handler IS NULL AND call IS NULL THEN 'dismissed' ELSE status END
+                """
             );
-        return transaction.Add(
-            $"SELECT {HasFailed(instance)} AS has_open, {HolderOf(instance)} AS holder",
-            row => new FailureState(row.Bool("has_open"), row.TextOrNull("holder"))
-        );
+        return transaction.Add($"SELECT {Columns} FROM iridium_program p WHERE p.instance = {pending.Instance}", Read);
     }
 
     /// <summary>Dismisses the open failures of a program that the transaction has locked.</summary>
@@ -69,6 +75,15 @@ internal static class RunRepairs
         Change(transaction, program.Instance, $"status = 'dismissed'");
         Release(transaction, program);
     }
+
+    /// <summary>Marks the passivated programs <c>p</c> that match as failing, if they have an open failure.</summary>
+    public static void MarkFailing(SqlTransaction transaction, SqlText condition) =>
+        transaction.Add(
+            $"""
+            UPDATE iridium_program AS p SET status = 'failing'
+            WHERE {condition} AND {Db.Unindexed("status")} IN ('idle', 'waiting') AND {HasFailed($"p.instance")}
+            """
+        );
 
     /// <summary>Lets a locked program go on, after failures were closed without its activation.</summary>
     public static void Release(SqlTransaction transaction, ProgramRecord program)

@@ -166,7 +166,7 @@ internal sealed class RunTable(SqlDatabase database)
             $"""
             UPDATE {ByInstance} SET status = 'cancelled', ended_at = {now}, outcome = {reason:encoded},
                 expires_at = CASE WHEN event IS NULL THEN {After(now, retention)} END
-            WHERE {Owned.By(instance)} AND ended_at IS NULL
+            WHERE {Owned.By(instance)} AND ended_at IS NULL AND {Db.Unindexed("status")} <> 'queued'
                 {SqlText.If(commit.KeptRuns.Length > 0, $"AND NOT (key IN {commit.KeptRuns})")}
                 {SqlText.If(mayDeliver, $"AND (target IS NULL OR due_at IS NOT NULL)")}
             """
@@ -174,7 +174,9 @@ internal sealed class RunTable(SqlDatabase database)
     }
 
     /// <summary>Finishes the runs of deleted programs' events, and keeps them from being purged with those.</summary>
-    public static void Detach(SqlTransaction transaction, long tenant, long[] instances) =>
+    public static void Detach(SqlTransaction transaction, long tenant, long[] instances)
+    {
+        CallRedeliveries.Withdraw(transaction, tenant, instances);
         transaction.Add(
             $"""
             UPDATE {ByInstance} SET instance = CASE WHEN event IS NULL THEN instance END,
@@ -183,6 +185,7 @@ internal sealed class RunTable(SqlDatabase database)
                 AND (event IS NOT NULL OR {Db.Unindexed("status")} = 'failed')
             """
         );
+    }
 
     /// <summary>Finishes the runs of programs that have been ended without running.</summary>
     public static void Close(
@@ -191,7 +194,9 @@ internal sealed class RunTable(SqlDatabase database)
         long[] instances,
         string reason,
         DateTimeOffset now
-    ) =>
+    )
+    {
+        CallRedeliveries.Withdraw(transaction, tenant, instances);
         transaction.Add(
             $"""
             UPDATE {ByInstance} SET {Closed(reason, $"{now}")}
@@ -199,6 +204,7 @@ internal sealed class RunTable(SqlDatabase database)
                 AND (ended_at IS NULL OR status = 'failed')
             """
         );
+    }
 
     public static void DeleteOfEvents(SqlTransaction transaction, long tenant, long[] events) =>
         transaction.Add($"DELETE FROM iridium_run WHERE tenant = {Db.Hidden(tenant)} AND event IN {events}");
@@ -215,10 +221,13 @@ internal sealed class RunTable(SqlDatabase database)
     public static DateTimeOffset? After(DateTimeOffset? end, TimeSpan retention) =>
         DateTimeOffset.MaxValue - end > retention ? end + retention : null;
 
-    /// <summary>Returns the key of a program's latest open failure; null if there is none.</summary>
+    /// <summary>Returns the key of a program's latest open failure that is no send; null if there is none.</summary>
     public Task<long?> FindLatestFailedAsync(long instance) =>
         database.FindAsync<long?>(
-            $"SELECT key {RunRepairs.FailedOf($"{instance}")} ORDER BY ended_at DESC, number DESC LIMIT 1"
+            $"""
+            SELECT key {RunRepairs.FailedOf($"{instance}")} AND target IS NULL
+            ORDER BY ended_at DESC, number DESC LIMIT 1
+            """
         );
 
     /// <summary>Returns those of the keys whose latest runs have ended.</summary>

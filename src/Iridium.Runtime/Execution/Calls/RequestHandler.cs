@@ -1,5 +1,6 @@
 using Iridium.Runtime.Events;
 using Iridium.Runtime.Protocol;
+using Iridium.Runtime.Runs;
 
 namespace Iridium.Runtime.Execution;
 
@@ -267,7 +268,11 @@ internal sealed class RequestHandler(
             runtime.Journal.RecordTime();
         EventGate.Mark(call, invoke);
         call.Event?.Passes = $"{passed?.Key}";
+        if (invoke.IsFromInbox)
+            call.Run = ProgramRun.KeyOf(call.IdempotencyKey);
         runtime.Record(new JournalRecord { CallAccepted = call });
+        if (invoke.IsFromInbox)
+            gate.AcceptEvent(new AcceptedEvent(call.IdempotencyKey, IsNew: true));
         if (invoke.Mode != CallMode.Call)
             return new Accepted();
         inbox.Await(call.Key, delivery);

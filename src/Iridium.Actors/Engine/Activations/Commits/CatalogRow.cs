@@ -82,7 +82,7 @@ internal sealed class CatalogRow(
     }
 
     /// <inheritdoc cref="Step.Failures"/>
-    public FailureState Failures { get; private set; } = new(record.OpenFailures > 0, record.Holder);
+    public FailureState Failures { get; private set; } = record.Failures;
 
     /// <summary>The row that claims the program before its replay.</summary>
     public ProgramRecord Claim => _record with { State = _state with { Status = ActiveStatus(_state.Status) } };
@@ -254,13 +254,6 @@ internal sealed class CatalogRow(
         _state = _state with { LastFailure = raised.Failure };
     }
 
-    /// <summary>Keeps a failure that the program does not count, because no replay repeats it.</summary>
-    public void SetLastFailure(ProgramFailure failure)
-    {
-        Change(_state with { LastFailure = failure });
-        Tally(failure, failure.Time);
-    }
-
     /// <summary>Makes the next commit record the program's new origin, or that it has rejected a version.</summary>
     /// <remarks>
     /// The node makes the new template itself, so that a worker cannot name another tenant's image in it.
@@ -317,6 +310,12 @@ internal sealed class CatalogRow(
             : activation.IsNew ? CommitKind.Create
             : CommitKind.Activate;
         ProgramCommit commit = CommitOf(_record, kind, taken, now, options);
+        foreach (ProgramRun send in taken.Runs.Where(run => run is { IsOpenFailure: true, Target: not null }))
+        {
+            ProgramFailure failure = RunLog.FailureOfSend(send.Cause.Function, send.Outcome, now);
+            Change(_state with { LastFailure = failure });
+            Tally(failure, now, new OpenFailure(send.Key, Depth: 0));
+        }
         if (_failedTasks is not null)
             commit = commit with { Runs = [.. commit.Runs, .. _failedTasks] };
         if (commit.HadFailures != Failures.HasOpen)

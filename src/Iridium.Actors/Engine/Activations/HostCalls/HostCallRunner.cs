@@ -20,7 +20,6 @@ internal sealed class HostCallRunner(
     ProgramOperations operations,
     Transmitter transmitter,
     ActivationSettings node,
-    ClusterClock clock,
     IActorRef actor
 ) : IDisposable
 {
@@ -100,8 +99,7 @@ internal sealed class HostCallRunner(
     }
 
     /// <summary>Notes that an outcome has reached the actor.</summary>
-    /// <returns>The failure of a send that could not be delivered; otherwise null.</returns>
-    public ProgramFailure? Complete(StepInput input)
+    public void Complete(StepInput input)
     {
         if (input is StepInput.HostCallCompleted call && _callBytes.Remove(call.Number, out int bytes))
         {
@@ -117,7 +115,8 @@ internal sealed class HostCallRunner(
         };
         _waitingResultBytes += resultBytes;
         Hold(resultBytes);
-        return input is StepInput.MessageCompleted message ? Complete(message) : null;
+        if (input is StepInput.MessageCompleted message)
+            Complete(message);
     }
 
     /// <param name="traceParent">Empty if the call that sends is not traced.</param>
@@ -199,8 +198,7 @@ internal sealed class HostCallRunner(
             transmitter.Detach(request);
     }
 
-    /// <returns>The failure of a send that can never arrive; otherwise null.</returns>
-    private ProgramFailure? Complete(StepInput.MessageCompleted completed)
+    private void Complete(StepInput.MessageCompleted completed)
     {
         _abandoned.Remove(completed.Number);
         if (!_messages.Remove(completed.Number, out PendingRequest? request))
@@ -208,15 +206,13 @@ internal sealed class HostCallRunner(
         if (request?.Body is Invoke sent)
             Hold(-SizeOf(sent));
         if (
-            request?.Body is not Invoke { Mode: CallMode.OneWay, Cancels: 0 } send
+            request?.Body is not Invoke { Mode: CallMode.OneWay, Cancels: 0 }
             || completed.Response is not Failed failure
         )
-            return null;
+            return;
         string reason = Log.Escape(failure.Message);
         if (activation.Tenant.Log.Admits(node.Logger, Id.Tenant, reason))
             node.Logger.SendDropped(Id.Tenant, Id.Name, request.Program.Name, reason);
-        string message = $"The call of {send.Function}() that it sent was not delivered. {failure.Message}";
-        return new ProgramFailure(clock.Now, "", "Undelivered", message, "");
     }
 
     public void Dispose()

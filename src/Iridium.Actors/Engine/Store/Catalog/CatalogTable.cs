@@ -21,7 +21,7 @@ internal static class CatalogTable
         p.parent_sender, p.old_calls, {PauseTable.OfProgram} AS pause,
         {DeploymentStates.Of($"p.tenant", $"o.deployment")} AS deployment_state,
         (SELECT COUNT(*) {RunRepairs.FailedOf($"p.instance")}) AS open_failures,
-        {RunRepairs.HolderOf($"p.instance")} AS holder
+        {RunRepairs.Columns}
         """;
 
     /// <summary>
@@ -193,7 +193,7 @@ internal static class CatalogTable
         )
         {
             OpenFailures = row.Long("open_failures"),
-            Holder = row.TextOrNull("holder"),
+            Failures = RunRepairs.Read(row),
             ImportedSender = row.LongOrNull("sender"),
             PreviousDeletion = row.Long("previous_deletion"),
             StartedBy = row.LongOrNull("started_by") ?? 0,

@@ -704,7 +704,8 @@ CREATE TABLE iridium_inbox (
     tenant INTEGER NOT NULL,
     key TEXT NOT NULL,
     number INTEGER PRIMARY KEY AUTOINCREMENT,
-    kind TEXT NOT NULL CHECK (kind IN ('event', 'watch', 'result', 'decision', 'permit', 'dismissal', 'health')),
+    kind TEXT NOT NULL
+        CHECK (kind IN ('event', 'watch', 'result', 'decision', 'permit', 'dismissal', 'health', 'call')),
     target TEXT NOT NULL,                   -- The program, which an event creates if necessary, or a health subject.
     state TEXT NOT NULL CHECK (state IN ('due', 'queued', 'blocked', 'postponed', 'waiting', 'delivered')),
     due_at TIMESTAMP,                       -- Its next attempt, on the database's clock.
@@ -723,7 +724,7 @@ CREATE TABLE iridium_inbox (
     routing INTEGER,                        -- A hash of the handlers from which the function was chosen.
     pinned_version INTEGER,                 -- The version of those, if its instance stays on another than it should.
     -- Only a notice has these.
-    awaits TEXT,                            -- The program or the rate limit that it waits for.
+    awaits TEXT,                            -- The program or the rate limit that it waits for, or a call's sender.
     call_number INTEGER,                    -- The target's call or host call that it is about.
     arguments BLOB,
     UNIQUE (tenant, key)

@@ -53,6 +53,7 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
         Transmitter Transmitter,
         HealthHandlerCaller Health,
         TenantRegistry Tenants,
+        ProgramCatalog Catalog,
         RequestBudget Requests,
         ILogger Logger
     );
@@ -86,7 +87,7 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
             return new PageRead(queue, page with { LatestDeletion = deletion });
         });
 
-    void IInboxHost.Send(InboxQueue queue, InboxRow row, InboxPage page) => Run(new Aborted(queue), async _ =>
+    void IInboxHost.Send(InboxQueue queue, InboxRow row, InboxPage page) => Run(new Aborted(queue), async store =>
         {
             if (row.Kind == InboxKind.Health)
                 return new Answered(queue, await _parts.Health.CallAsync(row).ConfigureAwait(false));
@@ -97,7 +98,7 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
             else if (row.Kind == InboxKind.Event)
                 tenant.Pay(DeliveryTime);
             IResponse response = await _parts
-                .Requests.RunInBackgroundAsync(tenant.Requests, () => SendAsync(row, page), DeliveryTime)
+                .Requests.RunInBackgroundAsync(tenant.Requests, () => SendAsync(store, row, page), DeliveryTime)
                 .ConfigureAwait(false);
             return new Answered(queue, response);
         });
@@ -108,6 +109,10 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
             Task<bool> write = change switch
             {
                 InboxChange.Complete({ Kind: InboxKind.Health } row) => store.HealthNotices.CompleteAsync(row),
+                InboxChange.Complete({ Kind: InboxKind.Call } row) end => store.RedeliveredCalls.CompleteAsync(
+                    row,
+                    end.Refusal
+                ),
                 InboxChange.Complete(var row) => store.Inbox.CompleteAsync(row),
                 InboxChange.Postpone(var row, var postponement) => store.Inbox.PostponeAsync(row, postponement),
                 InboxChange.QueueBehind(var row, long from) => store.Inbox.QueueBehindAsync(row, from),
@@ -140,18 +145,21 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
 
     void IInboxScanHost.Complete(object waiter) => ((TaskCompletionSource)waiter).TrySetResult();
 
-    private async Task<IResponse> SendAsync(InboxRow row, InboxPage page)
+    private async Task<IResponse> SendAsync(ProgramStore store, InboxRow row, InboxPage page)
     {
         IRequest body = InboxPolicy.RequestOf(row, page.Subscriber);
+        if (row.Sender is not null && await DenyAsync(store, row).ConfigureAwait(false) is { } denial)
+            return new Failed(FailureKind.Rejected, denial);
         if (
             body is Invoke { Event: { } mark, Function: not "" } call
             && await IsOverQuotaAsync(row).ConfigureAwait(false)
         )
             body = call with { Event = mark with { IsOverQuota = true } };
-        // Only an event that may start a handler creates its instance. A watcher that was deleted stays deleted.
-        PendingRequest request = body is Invoke { Event.IsOverQuota: false, Function: not "" }
-            ? new(row.Target, body) { FailsWhenBusy = true, LatestDeletion = page.LatestDeletion }
-            : new(row.Target, body) { FailsWhenBusy = true, Creation = null };
+        // Only a call, or an event that may start a handler, creates its instance. A deleted watcher stays deleted.
+        PendingRequest request =
+            row.Kind == InboxKind.Call || body is Invoke { Event.IsOverQuota: false, Function: not "" }
+                ? new(row.Target, body) { FailsWhenBusy = true, LatestDeletion = page.LatestDeletion }
+                : new(row.Target, body) { FailsWhenBusy = true, Creation = null };
         try
         {
             IResponse response = await _parts
@@ -176,6 +184,18 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
         return await tenant.IsFullAsync(StorageNeed.Start).ConfigureAwait(false)
             && !EventNames.HealthTypes.Contains(StoredEvent.Parser.ParseFrom(row.Payload).Type)
             && !row.IsRedelivered;
+    }
+
+    /// <summary>A send can have failed because it was not granted, and a redelivery is no way around that.</summary>
+    private async Task<string?> DenyAsync(ProgramStore store, InboxRow call)
+    {
+        string name = call.Target.Tenant;
+        if (await store.FindProgramAsync(new ProgramId(name, call.Sender!)).ConfigureAwait(false) is not { } sender)
+            return "Its sender has been deleted.";
+        Tenant tenant = await _parts.Tenants.GetAsync(name).ConfigureAwait(false);
+        Template code = await _parts.Catalog.GetTemplateAsync(name, sender.Origin.Template.Hex).ConfigureAwait(false);
+        var grants = new GrantCheck(name, tenant.Grants, Grants.FromStored(code.Grants));
+        return grants.DenyCall(call.Target.Name, sender.Id.Name);
     }
 
     /// <summary>Like <see cref="Run"/>, with a permit of the tenant that the operation is for.</summary>

@@ -28,7 +28,11 @@ internal interface IInboxHost
 internal abstract record InboxChange
 {
     /// <inheritdoc cref="InboxTable.CompleteAsync"/>
-    public sealed record Complete(InboxRow Row) : InboxChange;
+    public sealed record Complete(InboxRow Row) : InboxChange
+    {
+        /// <summary>Why its program will never take it; otherwise null.</summary>
+        public Failed? Refusal { get; init; }
+    }
 
     /// <inheritdoc cref="InboxTable.PostponeAsync"/>
     public sealed record Postpone(InboxRow Row, Postponement Postponement) : InboxChange;
@@ -151,7 +155,7 @@ internal sealed class InboxMachine(IInboxHost host)
         InboxRow row = delivery.Page!.Rows[delivery.Index];
         delivery.Attempts++;
         if (InboxPolicy.IsDelivered(row, response))
-            OnDelivered(delivery, row);
+            OnDelivered(delivery, row, response as Failed);
         else if (
             delivery.Page.Subscriber is { } subscriber
             && delivery.PinnedEvent != row.Event
@@ -286,14 +290,14 @@ internal sealed class InboxMachine(IInboxHost host)
             WaitForLarge(delivery);
     }
 
-    private void OnDelivered(Delivery delivery, InboxRow row)
+    private void OnDelivered(Delivery delivery, InboxRow row, Failed? refusal)
     {
         delivery.HasProgressed = true;
         delivery.PinnedEvent = null;
         delivery.Attempts = 0;
         delivery.Index++;
         if (row.Kind != InboxKind.Event)
-            host.Write(delivery.Queue, new InboxChange.Complete(row));
+            host.Write(delivery.Queue, new InboxChange.Complete(row) { Refusal = refusal });
         else if (delivery.Index < delivery.Page!.Rows.Count)
             SendNext(delivery);
         else if (delivery.IsLarge || delivery.Index == InboxTable.PageRows)

@@ -23,6 +23,11 @@ internal static class InboxPolicy
         {
             InboxKind.Event => CallOf(row, subscriber!),
             InboxKind.Watch => new Invoke(row.Function, row.Payload!, CallMode.OneWay) { IdempotencyKey = row.Key },
+            InboxKind.Call => Call.Parser.ParseFrom(row.Payload).ToSend() with
+            {
+                IdempotencyKey = row.Key,
+                IsFromInbox = row.Sender == row.Target.Name,
+            },
             InboxKind.Result => new CheckCall(row.Call),
             InboxKind.Dismissal => new FailuresClosed(),
             _ => new CheckHostCall(row.Call),

@@ -25,6 +25,9 @@ internal enum InboxKind
 
     /// <summary>A health event for the application's handler; see <see cref="HealthNotices"/>.</summary>
     Health,
+
+    /// <summary>A failed timer or send that starts anew; see <see cref="CallRedeliveries"/>.</summary>
+    Call,
 }
 
 internal enum InboxState
@@ -76,7 +79,10 @@ internal sealed record InboxRow(ProgramId Target, string Key, InboxKind Kind, lo
 
     public string Function { get; init; } = "";
 
-    /// <summary>The event, or the arguments of a watch; null if that was too large to be read.</summary>
+    /// <summary>For <see cref="InboxKind.Call"/>: the program that has its run.</summary>
+    public string? Sender { get; init; }
+
+    /// <summary>The event, the call, or the arguments of a watch; null if that was too large to be read.</summary>
     public byte[]? Payload { get; init; } = [];
 
     /// <summary>The number of the call or the host call that a notice is about.</summary>

@@ -364,7 +364,7 @@ internal sealed class InboxTable(SqlDatabase database)
         SqlText ofEvent = $"FROM iridium_event e WHERE e.tenant = n.tenant AND e.number = n.event";
         return $"""
             n.key, n.kind, n.number, n.revision, n.state, n.attempts, n.function, n.call_number, n.position,
-                n.event, n.published_at, n.is_serial, n.is_redelivered, n.routing, n.pinned_version,
+                n.event, n.published_at, n.is_serial, n.is_redelivered, n.awaits, n.routing, n.pinned_version,
                 (n.attempts > 0 AND n.due_at IS NOT NULL AND n.due_at > {Db.Now}) AS is_early,
                 CASE WHEN n.kind = 'event' THEN (SELECT e.data {ofEvent} AND length(e.data) <= {maxBytes})
                     WHEN length(n.arguments) <= {maxBytes} THEN n.arguments END AS payload
@@ -380,7 +380,10 @@ internal sealed class InboxTable(SqlDatabase database)
             Attempts = row.Int("attempts"),
             IsEarly = row.Bool("is_early"),
             Function = row.TextOrNull("function") ?? "",
-            Payload = kind is InboxKind.Event or InboxKind.Watch or InboxKind.Health ? row.BytesOrNull("payload") : [],
+            Payload = kind is InboxKind.Event or InboxKind.Watch or InboxKind.Health or InboxKind.Call
+                ? row.BytesOrNull("payload")
+                : [],
+            Sender = kind == InboxKind.Call ? row.Text("awaits") : null,
             Call = row.LongOrNull("call_number") ?? 0,
             Position = row.LongOrNull("position") ?? 0,
             Event = row.LongOrNull("event") ?? 0,
