@@ -68,6 +68,9 @@ internal sealed class Retrier(
         DateTimeOffset deadline = node.Clock.Now + node.Options.Limits.CallTimeout / 2;
         for (int attempts = 0; attempts < MaxAttempts; )
         {
+            // An event's own instance ends as soon as another repair has closed its failure.
+            if (order.IsExcluded && program.State.Status.IsFinal)
+                return null;
             var plan = new Plan(options.IdempotencyKey, options.RepeatStep);
             RetryResult? result = await PlanAsync(plan, program, order).ConfigureAwait(false);
             if (result is null || options.DryRun)
