@@ -407,7 +407,8 @@ internal sealed class RuntimeCallRunner(
     {
         log.Tracker?.TaskFailed(function, result);
         failures.ReportUnobserved(function, result, failures.NextTaskRun, host.Events.LatestDepth);
-        if (log.IsAtEnd)
+        // A replay cannot tell whether the store has this failure. If it has not, the next commit adds it.
+        if (log.IsLive)
             host.Events.Fail(holder: null);
     }
 
@@ -491,6 +492,9 @@ internal sealed class RuntimeCallRunner(
         if (call is not null && result.Type == CallResult.Cancelled)
             result = Attribute(call, result);
         result.HasAbsorbedCancellation = hasAbsorbed || call is { Interruption: Interruption.ByCaller };
+        // A failure that the journal proves is in the store, and may have been repaired. The step below consumes that
+        // proof, after which the journal's last failure would look new in every replay.
+        bool isNew = log.IsAtEnd;
         log.Observer?.CallFinished(call, result);
         log.Step(result.Failure == 0 ? result.Value.Span : Encoding.UTF8.GetBytes(result.Type), current.Fuel);
         // A result leaves only once the journal proves its call, so that nothing after a crash can overtake it: a
@@ -512,8 +516,7 @@ internal sealed class RuntimeCallRunner(
         // Its caller has stopped waiting. A replay may apply that record earlier, so the failure is not counted.
         else if (open is not null && log.IsLive)
             failures.ReportUncounted(call!.Function, result, open.Value, call.Depth);
-        // An earlier failure is in the store already, and may have been repaired.
-        if (open is not null && log.IsAtEnd)
+        if (open is not null && isNew)
             host.Events.Fail(call!.Event is { IsSerial: true } ? call.Function : null);
         host.Events.NoteActivity(call?.At ?? 0);
         output.Flush(log.Clock.Now);
