@@ -34,6 +34,7 @@ internal sealed class Simulation : IDisposable
         Store.Removed += Membership.CheckRemoval;
         Store.Revoked += Membership.CheckRevocation;
         Host = new SimulatedHost(this);
+        Runs = new RunHistory(this);
         Items = new Items(Timeline, Store);
     }
 
@@ -54,6 +55,9 @@ internal sealed class Simulation : IDisposable
     /// <summary>The events that each phase without faults may take, most of which are messages.</summary>
     private long MaxPhaseEvents => 400_000 * Settings.Slowdown;
 
+    /// <summary>How long a check waits without a fault. A postponed event waits for up to 30 seconds.</summary>
+    public TimeSpan Patience => TimeSpan.FromSeconds(90) * Settings.Slowdown;
+
     public RunLog Log { get; }
 
     public SimulatedStore Store { get; }
@@ -63,6 +67,8 @@ internal sealed class Simulation : IDisposable
     public MembershipChecks Membership { get; }
 
     public SimulatedHost Host { get; }
+
+    public RunHistory Runs { get; }
 
     public Items Items { get; }
 

@@ -151,7 +151,7 @@ internal sealed record Subject(Timing Timing, Release Deployed)
         {
             Act.Chase => run with { Status = RunStatus.Waiting, Timer = due },
             Act.Remind => run with { Timer = due },
-            Act.Fetch when !logged.IsRepaired => run with { Status = RunStatus.Failed },
+            _ when logged is { Fetches: true, IsRepaired: false } => run with { Status = RunStatus.Failed },
             _ => run,
         };
         int count = isOfInstance ? Ready.Count + 1 : 1;
@@ -159,7 +159,7 @@ internal sealed record Subject(Timing Timing, Release Deployed)
         {
             Runs = [.. Runs.Append(run).OrderBy(one => $"{one.Event, 9}{one.Handler}", StringComparer.Ordinal)],
         };
-        if (logged is { Act: Act.Fetch, IsRepaired: true })
+        if (logged is { Fetches: true, IsRepaired: true })
             next = next.Emit($"{logged.Id} fetched");
         if (!isOfInstance)
             return next;

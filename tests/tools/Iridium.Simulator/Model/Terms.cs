@@ -25,6 +25,9 @@ internal enum Act
 
     /// <summary>Makes a request that gets 503 until the service is repaired, and raises for that status.</summary>
     Fetch,
+
+    /// <summary>Like <see cref="Fetch"/>, but it fails by awaiting a task that it has cancelled.</summary>
+    Stray,
 }
 
 /// <param name="Name">Its first letter is its purpose, which a rename keeps. Iridium does not know that.</param>
@@ -68,6 +71,8 @@ internal sealed record Event(string Id, string Purposes, Act Act)
     public bool IsAmbiguous { get; init; }
 
     public bool IsRepaired { get; init; }
+
+    public bool Fetches => Act is Act.Fetch or Act.Stray;
 }
 
 /// <summary>An event that waits.</summary>

@@ -1,5 +1,4 @@
 using Iridium.Actors.Client;
-using Iridium.Actors.Features.Deployments;
 using Iridium.Simulator.Model;
 using Iridium.Simulator.World;
 
@@ -10,8 +9,7 @@ namespace Iridium.Simulator.Workloads;
 /// Publications, deploys, pauses, discards and erasures race with the delivery of events. An operation that depends on
 /// how a run has ended waits for that, as an operator would.
 /// </remarks>
-/// <param name="name">That of the tenant and of its deployment.</param>
-internal sealed class Customer(Simulation world, Clients clients, string name)
+internal sealed class Customer(Simulation world, Clients clients, string name) : Operator(world, clients, name)
 {
     /// <summary>The model's states multiply with each waiting handler and each timer.</summary>
     private const int MaxUndecided = 5;
@@ -25,11 +23,6 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
     private Ticket[] _tickets = [];
     private Act[] _acts = [];
     private bool _mayBeRejected;
-    private bool _hasGivenUp;
-
-    private Random Random => world.Random;
-
-    private TimeSpan Now => world.Timeline.Now;
 
     /// <summary>For what all states of all subjects have in common, such as the versions.</summary>
     private Subject Shared => _tickets[0].State;
@@ -38,7 +31,7 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
 
     public async Task SetUpAsync()
     {
-        bool hasClocks = !world.Settings.Faults.Any(fault => fault is Fault.ClockJump or Fault.StoreClockJump);
+        bool hasClocks = !World.Settings.Faults.Any(fault => fault is Fault.ClockJump or Fault.StoreClockJump);
         var timeout = TimeSpan.FromSeconds(CustomerScript.TimeoutSeconds);
         var timing = new Timing(
             timeout,
@@ -52,11 +45,11 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
         _tickets =
         [
             .. from number in Enumerable.Range(Random.Next(9), Random.Pick(1, 1, 2))
-            let id = ProgramId.Create(name, name, $"t{number}")
-            select new Ticket(world, id, $"t{number}", new(timing, first)),
+            let id = ProgramId.Create(Name, Name, $"t{number}")
+            select new Ticket(World, id, $"t{number}", new(timing, first)),
         ];
         await PerformAsync($"deploys {first}, expiry {timing.Expiry}", node =>
-            ClientOf(node).DeployAsync(name, CustomerScript.SourceOf(first), Options)
+            ClientOf(node).DeployAsync(Name, CustomerScript.SourceOf(first), Options)
         );
     }
 
@@ -83,13 +76,13 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
             ];
             // A customer that does only some things does them often enough to combine them.
             Func<Ticket, Task>[] habits = [_ => SettleAsync(), .. all.Where(_ => Random.Chance(0.6))];
-            for (TimeSpan end = Now + world.Settings.Duration + TimeSpan.FromSeconds(20); Now < end; )
+            for (TimeSpan end = Now + World.Settings.Duration + TimeSpan.FromSeconds(20); Now < end; )
             {
                 Func<Ticket, Task> operation = Random.Chance(0.5) ? PublishAsync : Random.Pick(habits);
                 await operation(Random.Pick(_tickets));
                 if (_tickets.Any(ticket => ticket.Model.States.Count > MaxStates))
                     await SettleAsync();
-                await world.DelayAsync(0.002, 2);
+                await World.DelayAsync(0.002, 2);
             }
         });
 
@@ -111,39 +104,11 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
                 $"SELECT COUNT(*) FROM iridium_program WHERE {OfTenant} "
                 + "AND ended_at IS NULL AND calls > 0 AND name LIKE $2";
             string ending = Shared.Timing.Expiry is null ? "%/iridium.event-%" : "%";
-            if (!world.HasClockJumped)
-                await world.UntilAsync($"the instances of '{name}' have ended", () =>
-                    world.Store.Read(Alive, name, ending) == 0
+            if (!World.HasClockJumped)
+                await World.UntilAsync($"the instances of '{Name}' have ended", () =>
+                    World.Store.Read(Alive, Name, ending) == 0
                 );
             await SettleAsync();
-        });
-
-    /// <summary>The model says nothing about lost commits, or about an operation that never returns.</summary>
-    private Task GuardAsync(Func<Task> work) => world.Start($"for the customer '{name}'", async () =>
-        {
-            try
-            {
-                if (!_hasGivenUp)
-                    await work();
-            }
-            catch (Exception cause) when (cause is OperationCanceledException || world.Store.MayHaveLost(TimeSpan.Zero))
-            {
-                world.Log.Write("customer", $"gives up: {cause.Message}", name);
-                _hasGivenUp = true;
-            }
-            catch (IridiumException refusal)
-            {
-                world.Log.Fail(name, $"The model allows the operation, but it has failed: {refusal.Message}");
-            }
-            // A rewind can bring a pause back, with rows that name owners. Those run them only after a resumption.
-            await world.FaultsOver;
-            if (world.Store.MayHaveLost(TimeSpan.Zero) || _hasGivenUp)
-            {
-                await clients.RepeatAsync(name, "the resumption", node => node.Tenants.UnsuspendAsync(name));
-                await clients.RepeatAsync(name, "the activation", node =>
-                    DeploymentOn(node).SetStateAsync(DeploymentState.Active)
-                );
-            }
         });
 
     private async Task SettleAsync(bool awaitsTimers = false)
@@ -162,7 +127,7 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
         ticket.CheckEffects();
         if (!ticket.IsSurely(state => CountUndecided(state) < MaxUndecided))
             return;
-        string id = world.Items.Next();
+        string id = World.Items.Next();
         await PublishAsync(ticket, new Event(id, Random.Pick("a", "a", "ab"), act));
     }
 
@@ -189,9 +154,9 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
         ticket.Model.Apply(state => isErased ? state : state.Publish(logged, at), Now);
         ticket.CheckEffects();
         bool isRight =
-            receipt.Deployments.Contains(name) == (!isErased && ticket.State[logged.Id].IsAddressed)
+            receipt.Deployments.Contains(Name) == (!isErased && ticket.State[logged.Id].IsAddressed)
             && (receipt.IsDuplicate == isKnown || (attempts > 1 && !isKnown));
-        world.Log.Check(isRight, name, $"The receipt of {logged.Id} is wrong.");
+        World.Log.Check(isRight, Name, $"The receipt of {logged.Id} is wrong.");
     }
 
     /// <summary>Deploys a change, or rolls back.</summary>
@@ -208,9 +173,9 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
         // A second rollback would undo the first, whereas the same source can be deployed twice.
         await PerformAsync($"{(rollsBack ? "rolls back to" : "deploys")} {next}", node =>
             rollsBack
-            && world.Store.Read($"SELECT MAX(version) FROM iridium_deployment WHERE {OfTenant}", name) < next.Version
+            && World.Store.Read($"SELECT MAX(version) FROM iridium_deployment WHERE {OfTenant}", Name) < next.Version
                 ? DeploymentOn(node).RollbackAsync(Options)
-                : ClientOf(node).DeployAsync(name, CustomerScript.SourceOf(next), Options)
+                : ClientOf(node).DeployAsync(Name, CustomerScript.SourceOf(next), Options)
         );
         _releases.Add(next);
         ApplyToAll(state => state.Deploy(next));
@@ -219,10 +184,10 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
     /// <summary>Events pile up during a pause, which often outlasts the timers that they have preceded.</summary>
     private async Task SuspendAsync(Ticket ticket)
     {
-        await PerformAsync("suspends the tenant", node => node.Tenants.SuspendAsync(name));
+        await PerformAsync("suspends the tenant", node => node.Tenants.SuspendAsync(Name));
         ApplyToAll(state => state with { IsPaused = true });
         await MeanwhileAsync(ticket, PublishAsync);
-        await PerformAsync("resumes the tenant", node => node.Tenants.UnsuspendAsync(name));
+        await PerformAsync("resumes the tenant", node => node.Tenants.UnsuspendAsync(Name));
         ApplyToAll(state => state with { IsPaused = false });
     }
 
@@ -237,19 +202,19 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
     private async Task AnswerInTimeAsync(Ticket ticket)
     {
         await PublishAsync(ticket, Random.Pick(Act.Chase, Act.Remind));
-        await world.DelayAsync(0.2, 1);
+        await World.DelayAsync(0.2, 1);
         await SetStateAsync(DeploymentState.Paused, state => state with { IsPaused = true });
         if (Random.Chance(0.5))
             await PublishAsync(ticket);
         await PublishAsync(ticket, Random.Pick(Act.Pay, Act.End));
-        await world.DelayAsync(CustomerScript.TimeoutSeconds, CustomerScript.TimeoutSeconds + 2);
+        await World.DelayAsync(CustomerScript.TimeoutSeconds, CustomerScript.TimeoutSeconds + 2);
         await SetStateAsync(DeploymentState.Active, state => state with { IsPaused = false });
     }
 
     /// <summary>The model has no handler that is cancelled halfway to its first wait, so none may be running.</summary>
     private async Task DisableAsync(Ticket ticket)
     {
-        await SettleAsync(awaitsTimers: world.Settings.Faults.Length > 0 && !world.FaultsOver.IsCompleted);
+        await SettleAsync(awaitsTimers: World.Settings.Faults.Length > 0 && !World.FaultsOver.IsCompleted);
         TimeSpan soon = Now + TimeSpan.FromSeconds(2);
         if (!_tickets.All(one => one.IsSurely(state => !state.Runs.Any(run => run.Timer?.Earliest < soon))))
             await SettleAsync(awaitsTimers: true);
@@ -268,13 +233,13 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
     private async Task LimitAsync(Ticket ticket)
     {
         var limits = new TenantLimits { MaxStoredBytes = 1000, MaxHistoryBytes = 1L << 30 };
-        await PerformAsync("gets a quota", node => node.Tenants.SetLimitsAsync(name, limits));
+        await PerformAsync("gets a quota", node => node.Tenants.SetLimitsAsync(Name, limits));
         await Task.WhenAll(MeanwhileAsync(ticket, PublishAsync, PublishAsync, DeployAsync), LiftAsync());
 
         async Task LiftAsync()
         {
-            await world.DelayAsync(1, 8);
-            await PerformAsync("loses the quota", node => node.Tenants.SetLimitsAsync(name, new TenantLimits()));
+            await World.DelayAsync(1, 8);
+            await PerformAsync("loses the quota", node => node.Tenants.SetLimitsAsync(Name, new TenantLimits()));
         }
     }
 
@@ -285,14 +250,14 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
         for (int index = 0; index < count; index++)
         {
             await Random.Pick(operations)(ticket);
-            await (index == beforeWait ? world.DelayAsync(7, 12) : world.DelayAsync(0.01, 1));
+            await (index == beforeWait ? World.DelayAsync(7, 12) : World.DelayAsync(0.01, 1));
         }
         ticket.CheckEffects();
     }
 
     private async Task DiscardAsync(Ticket ticket)
     {
-        var query = new EventQuery { Deployment = name, Subject = ticket.Name };
+        var query = new EventQuery { Deployment = Name, Subject = ticket.Name };
         await PerformAsync($"discards {ticket.Name}", node => ClientOf(node).DiscardEventsAsync(query));
         ticket.Model.Apply(state => state.Discard(), Now);
     }
@@ -326,12 +291,12 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
         }
         else if (ticket.IsSurely(state => state.Instance is { Resumable: null }))
         {
-            ticket.SavedEntry = world.Store.Read(
+            ticket.SavedEntry = World.Store.Read(
                 "SELECT MAX(sequence) FROM iridium_journal "
                     + "WHERE instance = (SELECT instance FROM iridium_program WHERE name = $1)",
                 ticket.Instance.Name
             );
-            world.Log.Write("customer", $"notes entry {ticket.SavedEntry} of {ticket.Name}", name);
+            World.Log.Write("customer", $"notes entry {ticket.SavedEntry} of {ticket.Name}", Name);
             ticket.Model.Apply(state => state with { Saved = state.Instance }, Now);
         }
     }
@@ -355,8 +320,8 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
                     throw new IridiumTimeoutException("The job has left a failed run.");
             }
         );
-        await world.UntilAsync($"the jobs of '{name}' have ended", () =>
-            world.Store.Read("SELECT COUNT(*) FROM iridium_job WHERE tenant = $1 AND status = 'running'", name) == 0
+        await World.UntilAsync($"the jobs of '{Name}' have ended", () =>
+            World.Store.Read("SELECT COUNT(*) FROM iridium_job WHERE tenant = $1 AND status = 'running'", Name) == 0
         );
         ticket.Model.Apply(state => state.Redeliver(again, at with { Latest = Now }), Now, attempts);
     }
@@ -399,7 +364,7 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
 
     private void Repair(Ticket ticket)
     {
-        world.Host.Billing.Repaired.UnionWith(ticket.State.Log.Select(one => one.Id));
+        World.Host.Billing.Repaired.UnionWith(ticket.State.Log.Select(one => one.Id));
         ticket.Model.Apply(state => state.Repair(), Now);
     }
 
@@ -419,7 +384,7 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
                     (run.Event, run.Handler, run.Status) == (failed.Event, failed.Handler.Name, RunStatus.Failed)
                 )
                 is { } open
-                ? remedy(Clients.HandleOf(node, new ProgramId(name, open.Program)))
+                ? remedy(Clients.HandleOf(node, new ProgramId(Name, open.Program)))
                 : Task.CompletedTask
         );
         return at;
@@ -433,42 +398,4 @@ internal sealed class Customer(Simulation world, Clients clients, string name)
             ticket.CheckEffects();
         }
     }
-
-    /// <summary>Unlike <see cref="Clients.RetryAsync"/>, it leaves no attempt that can take effect later.</summary>
-    private async Task<(Window At, int Attempts)> PerformAsync(string what, Func<SimulatedNode, Task> operation)
-    {
-        TimeSpan began = Now;
-        SimulatedNode? node = null;
-        for (int attempts = 1; ; attempts++)
-        {
-            node = await clients.PickNodeAsync(failed: world.Nodes.Find(IsCutOff) ?? node);
-            world.Log.Write($"{node}", what, name);
-            Task attempt = operation(node);
-            while (!attempt.IsCompleted && !node.Process.HasEnded)
-            {
-                if (IsCutOff(node))
-                    throw new OperationCanceledException($"{node} has lost the store for good");
-                await Task.WhenAny(attempt, world.Timeline.DelayAsync(TimeSpan.FromSeconds(1)));
-            }
-            await world.Store.DrainAsync(node);
-            if (attempt.IsCompletedSuccessfully)
-                return (new Window(began, Now), attempts);
-            Exception? failure = attempt.Exception?.InnerException;
-            world.Log.Write($"{node}", $"has failed: {failure?.Message}", name);
-            // A node that has missed a resumption refuses requests until it renews its lease.
-            bool mayPass =
-                failure is null or TenantSuspendedException
-                || clients.IsTransient(failure, began)
-                || world.HasQuarantined;
-            if (!mayPass || world.Store.MayHaveLost(TimeSpan.Zero))
-                throw failure ?? new OperationCanceledException("the store has lost commits");
-            await world.DelayAsync(0.2, 2);
-        }
-    }
-
-    private bool IsCutOff(SimulatedNode node) => world.HasNodeCutOff && node.StoreOutage != SimulatedStore.Outage.None;
-
-    private IridiumClient ClientOf(SimulatedNode node) => node.Client.ForTenant(name);
-
-    private DeploymentHandle DeploymentOn(SimulatedNode node) => ClientOf(node).GetDeploymentHandle(name);
 }

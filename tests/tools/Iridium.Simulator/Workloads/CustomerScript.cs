@@ -35,8 +35,13 @@ internal static class CustomerScript
                 paid = True
             elif event.data == "End":
                 end(me())
-            elif event.data == "Fetch":
-                http.get("https://{{Billing.Address}}/", headers={"Event": event.id}).raise_for_status()
+            elif event.data in ("Fetch", "Stray"):
+                response = http.get("https://{{Billing.Address}}/", headers={"Event": event.id})
+                if event.data == "Stray" and not response.ok:
+                    task = asyncio.create_task(asyncio.sleep(9))
+                    task.cancel()
+                    await task
+                response.raise_for_status()
                 effect(event.id, "fetched")
         """;
 

@@ -49,9 +49,11 @@ internal sealed class RateLimitWorkload(Simulation world, Clients clients) : Wor
         World.Host.Crm.CheckPeaks();
         await World.Start("until the rate limit has no permit and no waiting call left", async () =>
         {
-            while (await Clients.RetryAsync(null, "rate-limits", ListAsync) is not [{ Running: 0, Waiting: 0 }])
+            while ((await Clients.RetryAsync(null, "rate-limits", ListAsync)).Any(IsInUse))
                 await World.DelayAsync(1, 2);
         });
+
+        static bool IsInUse(RateLimitDescription limit) => limit is { Name: "crm" } and not { Running: 0, Waiting: 0 };
 
         static Task<RateLimitDescription[]> ListAsync(SimulatedNode node) => node.Client.RateLimits.ListAsync();
     }

@@ -34,6 +34,7 @@ internal sealed class StoreChecks(Simulation world, Clients clients)
         await world.UntilAsync("all watches are delivered", () => store.Read(DueWatches) == 0);
         await world.UntilAsync("the data of deleted programs is gone", () => store.Read(Tombstones) == 0);
         await world.UntilAsync("the rows of ended nodes are gone", () => store.Read(Nodes) == world.Nodes.Count);
+        await new RunChecks(world, clients).RunAsync();
         world.Log.Check(store.Read(Leftovers) == 0, null, "A packed instance has no other rows, but one has.");
         StoreVerification verified = await clients.RetryAsync(null, "store verify", node =>
             node.Cluster.VerifyStoreAsync()

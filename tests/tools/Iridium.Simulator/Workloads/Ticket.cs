@@ -5,9 +5,6 @@ namespace Iridium.Simulator.Workloads;
 /// <summary>One subject of a <see cref="Customer"/>. It compares what has happened to it with the model.</summary>
 internal sealed class Ticket(Simulation world, ProgramId instance, string name, Subject initial)
 {
-    /// <summary>How long a difference may last without a fault. A postponed event waits for up to 30 seconds.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
-
     public sealed record StoredRun(
         long Number,
         string Event,
@@ -39,9 +36,9 @@ internal sealed class Ticket(Simulation world, ProgramId instance, string name, 
 
     private string[] Effects =>
         [
-            .. from effect in world.Host.Billing.Effects
-            where State.Log.Any(one => one.Id == effect.Event) || Forbidden.Contains(effect.Text)
-            select effect.Text,
+            .. from effect in world.Runs.Effects
+            where State.Log.Any(one => one.Id == effect.Item) || Forbidden.Contains($"{effect}")
+            select $"{effect}",
         ];
 
     public bool IsSurely(Predicate<Subject> condition) => Model.States.TrueForAll(condition);
@@ -86,7 +83,7 @@ internal sealed class Ticket(Simulation world, ProgramId instance, string name, 
                 return;
             if (!world.FaultsOver.IsCompleted)
                 calmSince = Now;
-            if (Now - calmSince > Patience * world.Settings.Slowdown)
+            if (Now - calmSince > world.Patience)
                 Fail("other runs or effects than the model");
         }
     }

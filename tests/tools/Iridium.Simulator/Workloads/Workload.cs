@@ -55,6 +55,7 @@ internal abstract partial class Workload(Simulation world, Clients clients)
             new ReleaseWorkload(world, clients),
             new EventWorkload(world, clients),
             new ModelWorkload(world, clients),
+            new RunWorkload(world, clients),
             new RateLimitWorkload(world, clients),
             new LinkWorkload(world, clients),
             new ScheduleWorkload(world, clients),

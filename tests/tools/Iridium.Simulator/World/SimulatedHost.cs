@@ -19,6 +19,7 @@ internal sealed class SimulatedHost(Simulation world)
         "host.crm",
         "host.effect",
         "host.flaky",
+        "host.limited",
         "host.refund",
         "host.report",
         "host.slow",
@@ -91,7 +92,8 @@ internal sealed class SimulatedHost(Simulation world)
         Reports[report] = now;
         Reported?.Invoke(program, what, item, key);
         _keys.TryAdd(report, (key, now));
-        _meanings.TryAdd(key, report);
+        if (_meanings.TryAdd(key, report))
+            world.Runs.Add(node, new Effect(key.Tenant, program ?? "", item, what));
         world.Log.Check(
             _meanings[key] == report,
             program,

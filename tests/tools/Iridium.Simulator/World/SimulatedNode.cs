@@ -258,6 +258,7 @@ internal sealed class SimulatedNode : ILogger
         IIridiumBuilder iridium = services
             .AddIridium()
             .AddRateLimit("crm", Crm.Limit)
+            .AddRateLimit("billing", Billing.Limit)
             .AddHostFunctions(functions => _world.Host.AddTo(functions, this))
             .AddHostFunctions(functions => Workloads.ReleaseWorkload.AddTo(functions, this));
         if (_world.HasRecipes)

@@ -24,6 +24,7 @@ internal sealed class SimulatedStore : IDisposable
     private readonly List<(TimeSpan BeganAt, TimeSpan EndedAt)> _longOutages = [];
     private readonly List<(SimulatedNode Node, Task Reply)> _writes = [];
     private readonly List<(SimulatedNode Node, Task Reply)> _hanging = [];
+    private readonly Dictionary<(SimulatedNode, string Program), TimeSpan> _latestCommits = [];
     private TimeSpan _outageChangedAt;
     private SimulatedNode? _writer;
     private TimeSpan _backupAt;
@@ -37,6 +38,7 @@ internal sealed class SimulatedStore : IDisposable
         SqliteConnection connection = _session.Connection;
         // The expression for the current time rounds down, and must not land just below a whole millisecond.
         connection.CreateFunction("unixepoch", (string _) => (Now.ToUnixTimeMilliseconds() + 0.5) / 1000);
+        connection.CreateFunction("elapsed", () => _timeline.Now.Ticks);
         connection.CreateFunction("random", () => _random.NextInt64());
         connection.CreateFunction("randomblob", (int length) => _random.GetItems<byte>([1, 2, 3, 4], length));
         connection.CreateFunction<string, long, long, long?, long, bool>("appended", NoteAppended);
@@ -111,9 +113,27 @@ internal sealed class SimulatedStore : IDisposable
     public SqlDatabase Connect(SimulatedNode node, NodeEnvironment environment, int lanes) =>
         new Connection(this, node, lanes) { Environment = environment };
 
-    /// <summary>Starts to follow the catalog and the journals. A node must have created the schema.</summary>
+    /// <summary>Starts to follow the catalog, journals and runs. A node must have created the schema.</summary>
     public void Observe()
     {
+        // Unlike a list in memory, a table is rolled back with the transaction that has written to it.
+        _session.Add(
+            $"CREATE TEMP TABLE observed_run (at, tenant, number, program, event, handler, status, cause, outcome)"
+        );
+        foreach (string change in (string[])["INSERT", "UPDATE"])
+        {
+            _session.Add(
+                $"""
+                CREATE TEMP TRIGGER observe_run_{SqlText.Raw(change)} AFTER {SqlText.Raw(
+                    change
+                )} ON main.iridium_run BEGIN
+                    INSERT INTO observed_run SELECT elapsed(), name, NEW.number, NEW.program, NEW.event, NEW.handler,
+                        NEW.status, NEW.cause, NEW.outcome
+                    FROM iridium_tenant WHERE id = NEW.tenant AND name IS NOT NULL;
+                END
+                """
+            );
+        }
         _session.Add(
             $"""
             CREATE TEMP TRIGGER observe_journal AFTER INSERT ON main.iridium_journal BEGIN
@@ -155,6 +175,10 @@ internal sealed class SimulatedStore : IDisposable
 
     /// <summary>Returns the rows that a query selects from what is committed now.</summary>
     public List<T> List<T>(SqlText sql, Func<SqlRow, T> read) => _session.Add(sql, read).Rows;
+
+    /// <summary>Returns when a node has last added to the journal of a program; zero if it never has.</summary>
+    public TimeSpan LatestCommit(SimulatedNode node, string program) =>
+        _latestCommits.GetValueOrDefault((node, program));
 
     /// <summary>Waits for the writes that a node has given up or left behind to arrive.</summary>
     public async Task DrainAsync(SimulatedNode node)
@@ -219,6 +243,7 @@ internal sealed class SimulatedStore : IDisposable
         _changes.Add((program, $"commits entry {sequence}"));
         if (owner != _writer!.Id && sequence > 1)
             _foreignEntries.Add((program, instance, epoch, sequence));
+        _latestCommits[(_writer, program)] = _timeline.Now;
         Appended?.Invoke(_writer);
         return true;
     }
