@@ -33,6 +33,9 @@ internal sealed record Subject(Timing Timing, Release Deployed)
 
     public IEnumerable<Run> Failures => Runs.Where(run => run.Status == RunStatus.Failed);
 
+    /// <summary>The runs that a redelivery with <c>again</c> replaces.</summary>
+    public IEnumerable<Run> Stopped => Runs.Where(run => run.Status is RunStatus.Failed or RunStatus.Cancelled);
+
     /// <summary>Whether a failed serial handler holds the instance's events and timers.</summary>
     public bool IsHeld => Failures.Any(run => run.IsSerial);
 
@@ -40,9 +43,12 @@ internal sealed record Subject(Timing Timing, Release Deployed)
     public IEnumerable<string> Facts =>
         Runs.Where(run => run.Status != RunStatus.Cancelled)
             .Select(run => $"{run.Event} {run.Handler.Name} is {run.Status}")
+            .Concat(Reminders.Select(run => $"{run.Event} has a timer that is {RunStatus.Waiting}"))
             .Concat(Waiting.Select(one => $"{one.Event} is queued").Distinct())
             .Concat(Log.Select(one => $"{one.Id} has {(one.IsAddressed ? "a" : "no")} run"))
             .Concat(Effects);
+
+    private IEnumerable<Run> Reminders => Runs.Where(run => run is { Status: RunStatus.Succeeded, Timer: not null });
 
     public Event this[string id] => Log.First(one => one.Id == id);
 
@@ -117,11 +123,7 @@ internal sealed record Subject(Timing Timing, Release Deployed)
     public Subject Retry(Run failed) =>
         Finish(run => run == failed, RunStatus.Succeeded).Emit($"{failed.Event} fetched");
 
-    /// <summary>Starts a failed run anew, before the events that wait.</summary>
-    public Subject RetryAgain(Run failed, Handler handler, Window at) =>
-        (this with { Runs = Runs.Without(run => run == failed) }).Start(this[failed.Event], handler, true, at);
-
-    /// <summary>Delivers, in the order of the log, what has had no run, has never started, or has failed.</summary>
+    /// <summary>Delivers, in the order of the log, what has had no run, has not started, or was stopped.</summary>
     public Subject Redeliver(bool again, Window at) =>
         Log.Aggregate(this, (state, one) => one.IsAddressed ? state.Repeat(one, again, at) : state.Address(one.Id, at));
 
@@ -236,7 +238,8 @@ internal sealed record Subject(Timing Timing, Release Deployed)
 
     private Subject Address(string id, Window at) => IsDisabled ? this : Queue(id, HandlersOf(this[id]), at);
 
-    private Subject Queue(string id, Handler[] handlers, Window at)
+    /// <param name="place">How many of the waiting events precede it.</param>
+    private Subject Queue(string id, Handler[] handlers, Window at, int place = int.MaxValue)
     {
         if (handlers.Length == 0)
             return this;
@@ -249,48 +252,40 @@ internal sealed record Subject(Timing Timing, Release Deployed)
             }
         ) with
         {
-            Waiting = [.. Waiting, delivery],
+            Waiting = [.. Waiting.Take(place), delivery, .. Waiting.Skip(place)],
         };
     }
 
     /// <summary>A handler that was renamed or added does not make an event new.</summary>
-    private Subject Repeat(Event logged, bool again, Window now)
+    private Subject Repeat(Event logged, bool again, Window at)
     {
-        Window at = again ? TimeOfRepetition(logged, now) : now;
         if (logged is { Purposes.Length: > 1, Changes: > 0, Missed: not "" } or { IsAmbiguous: true })
             return Change(logged.Id, one => one with { IsAmbiguous = true }).Queue(logged.Id, HandlersOf(logged), at);
         Subject next = this;
         List<Handler> queued = [];
+        List<Handler> ahead = [];
         foreach (Handler handler in HandlersOf(logged))
         {
-            Run? failed = Failures.FirstOrDefault(run =>
+            Run? stopped = Stopped.FirstOrDefault(run =>
                 again && run.Event == logged.Id && run.Handler.Purpose == handler.Purpose
             );
-            // A serial handler gets the event before those that its failure holds.
-            if (failed is { IsOfInstance: true } && handler.Form == Form.Serial && IsAheadOfWaiting(logged))
-                next = next.RetryAgain(failed, SuccessorOf(failed)!, now);
-            else if (failed is not null || logged.Missed.Contains(handler.Purpose))
+            if (stopped is not null || logged.Missed.Contains(handler.Purpose))
                 queued.Add(handler);
-            next = next with { Runs = next.Runs.Without(run => run == failed) };
+            if (stopped is { IsSerial: true, Status: RunStatus.Failed } && !handler.IsPlain)
+                ahead.Add(handler);
+            next = next with { Runs = next.Runs.Without(run => run == stopped) };
         }
-        return next.Queue(logged.Id, [.. queued], at);
-    }
+        if (ahead.Count == 0)
+            return next.Queue(logged.Id, [.. queued], at);
 
-    /// <summary>A failed event may keep its time. It must, if it alone has held the timers.</summary>
-    private Window TimeOfRepetition(Event logged, Window now)
-    {
-        if (!Failures.Any(run => run.Event == logged.Id))
-            return now;
-        bool holdsTimers =
-            Failures.ToArray() is [{ IsSerial: true }]
-            && Log.Last().Id == logged.Id
-            && !Waiting.Any()
-            && HandlersOf(logged) is [{ IsPlain: false }];
-        return holdsTimers ? logged.Published : now with { Earliest = logged.Published.Earliest };
+        // A failed serial event comes before the events and timers that it has held.
+        string[] later = [.. Log.Select(one => one.Id).SkipWhile(id => id != logged.Id)];
+        int place = Waiting.TakeWhile(one => !later.Contains(one.Event)).Count();
+        return place == Waiting.Count
+            ? next.Queue(logged.Id, [.. queued], logged.Published)
+            : next.Queue(logged.Id, [.. ahead], logged.Published, place)
+                .Queue(logged.Id, [.. queued.Except(ahead)], logged.Published);
     }
-
-    private bool IsAheadOfWaiting(Event logged) =>
-        Log.SkipWhile(one => one.Id != logged.Id).Any(later => Waiting.Any(one => one.Event == later.Id));
 
     private Subject Emit(string effect) =>
         this with

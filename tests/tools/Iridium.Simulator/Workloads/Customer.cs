@@ -304,7 +304,7 @@ internal sealed class Customer(Simulation world, Clients clients, string name) :
     private async Task RedeliverAsync(Ticket ticket)
     {
         await ticket.SettleAsync(awaitsTimers: true);
-        bool again = Random.Chance(0.6) && ticket.IsSurely(state => state.Failures.All(run => IsClear(state, run)));
+        bool again = Random.Chance(0.6) && ticket.IsSurely(state => state.Stopped.All(run => IsClear(state, run)));
         if (!ticket.IsSurely(state => CountUndecided(state.Redeliver(again, default)) <= MaxUndecided + 2))
             return;
         if (again)
@@ -331,7 +331,7 @@ internal sealed class Customer(Simulation world, Clients clients, string name) :
         state[run.Event] is { Purposes.Length: 1 } or { Changes: 0, IsAmbiguous: false }
         && state.SuccessorOf(run) is not null;
 
-    /// <summary>Resumes a failed run, starts it anew, or dismisses it.</summary>
+    /// <summary>Retries a failed run, or dismisses it.</summary>
     private async Task RemedyAsync(Ticket ticket)
     {
         if (ticket.IsSurely(state => !state.Failures.Any()))
@@ -340,7 +340,8 @@ internal sealed class Customer(Simulation world, Clients clients, string name) :
         if (ticket.State.Failures.ToArray() is not [_, ..] failures)
             return;
         Run failed = Random.Pick(failures);
-        if (ticket.IsSurely(MayResume) && Random.Chance(0.6))
+        // A retry would replay the response that has led to a stray cancellation.
+        if (ticket.State[failed.Event].Act == Act.Fetch && ticket.IsSurely(MayResume) && Random.Chance(0.6))
         {
             Repair(ticket);
             await CloseAsync(ticket, failed, "retries", program => program.RetryAsync());
@@ -375,9 +376,8 @@ internal sealed class Customer(Simulation world, Clients clients, string name) :
     }
 
     /// <summary>It looks before each attempt, because one too many would close the next failure.</summary>
-    private async Task<Window> CloseAsync(Ticket ticket, Run failed, string what, Func<ProgramHandle, Task> remedy)
-    {
-        (Window at, _) = await PerformAsync($"{what} {failed.Event} {failed.Handler}", node =>
+    private Task CloseAsync(Ticket ticket, Run failed, string what, Func<ProgramHandle, Task> remedy) =>
+        PerformAsync($"{what} {failed.Event} {failed.Handler}", node =>
             ticket
                 .ReadRuns()
                 .Find(run =>
@@ -387,8 +387,6 @@ internal sealed class Customer(Simulation world, Clients clients, string name) :
                 ? remedy(Clients.HandleOf(node, new ProgramId(Name, open.Program)))
                 : Task.CompletedTask
         );
-        return at;
-    }
 
     private void ApplyToAll(Func<Subject, Subject> operation)
     {

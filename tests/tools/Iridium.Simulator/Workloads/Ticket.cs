@@ -8,7 +8,7 @@ internal sealed class Ticket(Simulation world, ProgramId instance, string name, 
     public sealed record StoredRun(
         long Number,
         string Event,
-        string Handler,
+        string? Handler,
         string Program,
         RunStatus Status,
         bool HasReason
@@ -34,6 +34,13 @@ internal sealed class Ticket(Simulation world, ProgramId instance, string name, 
 
     private TimeSpan Now => world.Timeline.Now;
 
+    /// <summary>
+    /// Whether the runs in the store can be trusted. A deploy does not wait for the first commit of a handler that has
+    /// started, so that handler looks queued for as long as its write, its node or its worker hangs.
+    /// </summary>
+    private bool IsCurrent =>
+        !world.Store.HasHangingWrite && !world.Nodes.Exists(node => node.WasPausedSince(Now - TimeSpan.FromSeconds(1)));
+
     private string[] Effects =>
         [
             .. from effect in world.Runs.Effects
@@ -48,12 +55,11 @@ internal sealed class Ticket(Simulation world, ProgramId instance, string name, 
             $"""
             SELECT r.*, e.id FROM iridium_event e JOIN iridium_run r ON r.tenant = e.tenant AND r.event = e.number
             WHERE e.tenant = (SELECT id FROM iridium_tenant WHERE name = {instance.Tenant}) AND e.subject = {name}
-                AND r.handler IS NOT NULL
             """,
             row => new StoredRun(
                 row.Long("number"),
                 row.Text("id"),
-                row.Text("handler"),
+                row.TextOrNull("handler"),
                 row.Text("program"),
                 row.Named<RunStatus>("status"),
                 row.DecodedOrNull("outcome") is [_, ..]
@@ -77,9 +83,7 @@ internal sealed class Ticket(Simulation world, ProgramId instance, string name, 
         for (TimeSpan calmSince = Now; ; await world.Timeline.DelayAsync(TimeSpan.FromMilliseconds(400)))
         {
             CheckEffects();
-            // A handler that started before a deploy looks queued until its first commit has arrived.
-            bool isCurrent = !world.Store.HasHangingWrite;
-            if (isCurrent && Model.TrySettle(ReadFacts(), Now) && !(awaitsTimers && Model.States.Exists(HasLiveTimer)))
+            if (IsCurrent && Model.TrySettle(ReadFacts(), Now) && !(awaitsTimers && Model.States.Exists(HasLiveTimer)))
                 return;
             if (!world.FaultsOver.IsCompleted)
                 calmSince = Now;
@@ -109,8 +113,9 @@ internal sealed class Ticket(Simulation world, ProgramId instance, string name, 
                     is not (
                         { Status: RunStatus.Queued }
                         or { Status: RunStatus.Skipped or RunStatus.Cancelled, HasReason: true }
+                        or { Status: RunStatus.Succeeded, Handler: null }
                     )
-            select $"{run.Event} {run.Handler} is {run.Status}",
+            select $"{run.Event} {run.Handler ?? "has a timer that"} is {run.Status}",
             .. runs.Where(run => run.Status == RunStatus.Queued).Select(run => $"{run.Event} is queued").Distinct(),
             .. log.Select(id => $"{id} has {(runs.Exists(run => run.Event == id) ? "a" : "no")} run"),
             .. Effects,
@@ -125,10 +130,10 @@ internal sealed class Ticket(Simulation world, ProgramId instance, string name, 
             FROM iridium_event e JOIN iridium_run r ON r.tenant = e.tenant AND r.event = e.number
             LEFT JOIN iridium_inbox n ON n.tenant = r.tenant AND n.run = r.number
             WHERE e.tenant = (SELECT id FROM iridium_tenant WHERE name = {instance.Tenant}) AND e.subject = {name}
-                AND r.status <> 'succeeded' AND r.handler IS NOT NULL
+                AND r.status <> 'succeeded'
             """,
             row =>
-                $"{row.Text("id")} {row.Text("handler")} {row.Text("status")}: "
+                $"{row.Text("id")} {row.TextOrNull("handler")} {row.Text("status")}: "
                 + (row.TextOrNull("reason") ?? row.DecodedOrNull("outcome"))
         );
         foreach (string run in runs)

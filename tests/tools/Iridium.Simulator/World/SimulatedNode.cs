@@ -130,6 +130,11 @@ internal sealed class SimulatedNode : ILogger
             Membership.View.IsMember
             || _services.Session.Status is { IsStandby: true } or { IsStandalone: true, HasLease: true };
 
+    /// <summary>Returns whether it, or one of its workers, has been paused at a time or later.</summary>
+    public bool WasPausedSince(TimeSpan time) =>
+        !Process.HasEnded
+        && (Process.IsPaused || Process.ResumedAt > time || Workers.Exists(worker => worker.PausedUntil > time));
+
     public IridiumClient Client => _provider.GetRequiredService<IridiumClient>();
 
     public IIridiumTenants Tenants => _provider.GetRequiredService<IIridiumTenants>();

@@ -22,6 +22,8 @@ internal sealed class SimulatedProcess(Timeline timeline, Random random) : TimeP
 
     public bool IsRunning => !HasEnded && !IsPaused;
 
+    public TimeSpan ResumedAt { get; private set; }
+
     /// <summary>How far its wall clock is from the true time.</summary>
     public TimeSpan ClockError { get; set; }
 
@@ -65,6 +67,7 @@ internal sealed class SimulatedProcess(Timeline timeline, Random random) : TimeP
     public void Resume()
     {
         _pauses--;
+        ResumedAt = timeline.Now;
         _timersWakeAt = timeline.Now + TimeSpan.FromMilliseconds(random.Pick(0, 50));
         foreach (Action action in _held)
             Post(TimeSpan.Zero, action);
