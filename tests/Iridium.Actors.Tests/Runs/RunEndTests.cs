@@ -59,10 +59,10 @@ public sealed class RunEndTests : EventTest
             "app",
             $"log = []\n@on('go', per='subject')\nasync def go(event): {body}"
         );
-        ProgramHandle boss = await DeployAsync("boss", "def stop(): end(instance('app'))");
+        await DeployAsync("boss", "def stop(): end(instance('app'))");
         await PublishAsync("go");
         await Until(() => Runs("running") + Runs("waiting") == 1);
-        await boss.SendAsync("stop", []);
+        await Client.GetProgram("boss", "private").SendAsync("stop", []);
         await Until(async () =>
             (await Record.ExceptionAsync(() => app.SendAsync("missing", []))) is ProgramEndedException
         );

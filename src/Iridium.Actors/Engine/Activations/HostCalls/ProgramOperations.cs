@@ -218,7 +218,8 @@ internal sealed class ProgramOperations(
         var terminate = new Terminate
         {
             Graceful = new GracefulEnd(call.Cause, end.FreesName, end.Waits),
-            By = $"'{Id.Name}'",
+            // The key can be a subject, whose erasure would not reach the other program's runs.
+            By = $"'{Id.Deployment}'",
         };
         var request = new PendingRequest(ProgramId.Parse(Id.Tenant, end.Program), terminate)
         {
