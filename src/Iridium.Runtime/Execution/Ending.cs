@@ -19,6 +19,12 @@ internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
     /// </summary>
     private const int MaxCauses = 1000;
 
+    /// <summary>
+    /// After this many requests, nothing stops the time of a phase. Tasks that poll under a rate limit, or code that
+    /// swallows its cancellation, would otherwise keep the program from ending.
+    /// </summary>
+    private const int MaxRequests = 1000;
+
     private readonly List<ByteString> _causes = [.. snapshot.EndedBy];
     private EndingState? _state = snapshot.Ending;
     private long? _heldSince;
@@ -43,6 +49,12 @@ internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
 
     /// <summary>When the current phase is cut short, on the monotonic clock.</summary>
     public long? Deadline => _heldSince is null ? _state?.Deadline : null;
+
+    /// <summary>
+    /// Whether the activation has found host calls without a result, and does not know yet whether they had stopped the
+    /// time. No record says so. If they only wait for a decision, each activation would otherwise prolong the phase.
+    /// </summary>
+    public bool IsDeadlineInDoubt { get; set; }
 
     /// <summary>The function or the program that has called <c>end()</c>; empty if none has.</summary>
     public string By => _state?.By ?? "";
@@ -93,7 +105,7 @@ internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
         if (_state.Phase == EndingPhase.Draining)
         {
             _state.Phase = EndingPhase.Cancelling;
-            (_state.Deadline, _heldSince) = (request.Deadline, null);
+            (_state.Deadline, _state.Requests, _heldSince) = (request.Deadline, 0, null);
         }
         if (!request.Cause.IsEmpty)
             _causes.Add(request.Cause);
@@ -103,11 +115,25 @@ internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
 
     public void NoteTasksCancelled() => _state!.Phase = EndingPhase.CleaningUp;
 
+    public void NoteRequest() => _state?.Requests += 1;
+
+    /// <summary>Notes an attempt's outcome other than the wait for a decision.</summary>
+    /// <param name="callTimeout">Milliseconds.</param>
+    public void NoteOutcome(long callTimeout)
+    {
+        if (IsDeadlineInDoubt && _state is { Requests: <= MaxRequests })
+        {
+            Hold(false);
+            Extend(callTimeout);
+        }
+        IsDeadlineInDoubt = false;
+    }
+
     /// <summary>Stops the phase's time while it waits for the host, or lets it run again.</summary>
     public void Hold(bool isHeld)
     {
         _state?.Deadline += clock.Monotonic - (_heldSince ?? clock.Monotonic);
-        _heldSince = isHeld && HasBegun ? clock.Monotonic : null;
+        _heldSince = isHeld && _state is { Requests: <= MaxRequests } ? clock.Monotonic : null;
     }
 
     /// <summary>

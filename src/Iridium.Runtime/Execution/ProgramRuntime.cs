@@ -410,9 +410,9 @@ internal sealed class ProgramRuntime
         if (isSetBack)
             Journal.RecordTime();
         Inbox.DropResultsBefore((now - Context.Options.ResultRetention).ToUnixTimeMilliseconds());
-        // No record says for how long an ending has waited for the host.
-        if (Context.IsFailover || Host.AwaitsHost)
+        if (Context.IsFailover)
             Host.Ending.Extend(Limits.CallTimeout);
+        Host.Ending.IsDeadlineInDoubt = Host.Ending.HasBegun && Host.AwaitsHost;
         if (skipsCall)
             Execution.SkipCall();
         Execution.Resume();
@@ -521,8 +521,21 @@ internal sealed class ProgramRuntime
         else
             isApplied = false;
         Host.EndAttempt(Execution.Current, number, result, isApplied);
+        if (!result.IsUndecided)
+            Host.Ending.NoteOutcome(Limits.CallTimeout);
         if (Host.Ending.HasBegun && !Execution.HasEnded)
             Tick(now);
+    }
+
+    /// <summary>
+    /// Passes the time in which outcomes have waited for a worker. An ending does not count it, or it would drop a task
+    /// whose result has arrived.
+    /// </summary>
+    public void EndWaitForWorker(DateTimeOffset now)
+    {
+        Host.Ending.Hold(true);
+        Journal.Advance(now);
+        Host.HoldEnding();
     }
 
     /// <summary>Records which instance has accepted a <see cref="ProgramEffect.Send"/> without a result yet.</summary>

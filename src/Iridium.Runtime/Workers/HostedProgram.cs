@@ -149,7 +149,7 @@ internal sealed class HostedProgram
         foreach (StepInput input in _inputs)
             Apply(input, now = input.At ?? now);
         _inputs.Clear();
-        _runtime.Journal.Advance(step.Now);
+        _runtime.EndWaitForWorker(step.Now);
         // Missed timers come before the requests that activated the program.
         if (step.FiresTimers)
             _runtime.Tick(step.Now);

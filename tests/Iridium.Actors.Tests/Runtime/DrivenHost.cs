@@ -7,8 +7,8 @@ using Iridium.Vm.Image;
 namespace Iridium.Actors.Tests.Runtime;
 
 /// <summary>
-/// The host functions of a <see cref="DrivenProgram"/>. <c>host.charge(what)</c> counts its calls, and
-/// <c>host.flaky(what)</c> fails in each attempt.
+/// The host functions of a <see cref="DrivenProgram"/>. <c>host.charge(what)</c> counts its calls,
+/// <c>host.flaky(what)</c> fails in each attempt, and <c>host.approved()</c> waits for a decision that never comes.
 /// </summary>
 internal sealed class DrivenHost
 {
@@ -19,6 +19,7 @@ internal sealed class DrivenHost
     public DrivenHost() =>
         Functions = new HostFunctions()
             .Add("charge", (string what) => ++_charges)
+            .Add("approved", () => { })
             .Add(
                 "flaky",
                 int (string what) => throw new IOException(),
@@ -36,14 +37,19 @@ internal sealed class DrivenHost
         );
 
     public HostResultData Call(HostCallRequest.HostFunction function, IdempotencyKey key) =>
-        HostCalls
-            .CallAsync(
-                Functions,
-                function,
-                new HostCallContext(key),
-                RuntimeOptions.DefaultHeapBytes,
-                CancellationToken.None
-            )
-            .GetAwaiter()
-            .GetResult();
+        function.Name.EndsWith("approved", StringComparison.Ordinal)
+            ? HostResultData.Deferred(TimeSpan.FromDays(1)) with
+            {
+                IsUndecided = true,
+            }
+            : HostCalls
+                .CallAsync(
+                    Functions,
+                    function,
+                    new HostCallContext(key),
+                    RuntimeOptions.DefaultHeapBytes,
+                    CancellationToken.None
+                )
+                .GetAwaiter()
+                .GetResult();
 }

@@ -144,6 +144,8 @@ internal sealed class HostCallBroker(
             HostCallRequest.End end when context.IsService && end.Program == _id.Name => EndSelf(machine, end),
             _ => Block(machine, request, new PendingHostCall()),
         };
+        if (IsCallingHost || request is LoopRequest.StartFunction)
+            Ending.NoteRequest();
         if (result is not null)
             machine.Calls!.CompleteHostCall(result);
         return true;
@@ -286,7 +288,7 @@ internal sealed class HostCallBroker(
     /// Keeps an ending from cutting a host call short. While it drains, only a delay stops its time, or a task that
     /// makes one request after another would never be cancelled.
     /// </summary>
-    public void HoldEnding() => Ending.Hold(Ending.IsCancelling ? AwaitsHost : IsDelayed);
+    public void HoldEnding() => Ending.Hold(Ending.IsCancelling || Ending.IsDeadlineInDoubt ? AwaitsHost : IsDelayed);
 
     /// <summary>Cancels an approval or a callback that a cancelled task of an ending program waits for.</summary>
     public void CancelUndecided(Operation undecided)
