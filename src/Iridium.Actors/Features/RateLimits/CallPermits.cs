@@ -142,11 +142,15 @@ internal sealed class CallPermits(
 
     /// <summary>Ends the attempt. Its slot stays taken for as long as its outcome waits for a worker.</summary>
     /// <remarks>Otherwise all the tenant's queued calls would run meanwhile, and their results pile up.</remarks>
-    public async Task ReleaseAsync()
+    /// <param name="parking">
+    /// The activation's when the outcome was known. A function that was abandoned ends later and wakes nobody, so a
+    /// program that is parked by then could wait for this slot for good.
+    /// </param>
+    public async Task ReleaseAsync(Task? parking)
     {
         ReturnPermit();
-        if (activation.Parking is { } parking)
-            await parking.Task.ConfigureAwait(false);
+        if (parking is not null)
+            await parking.ConfigureAwait(false);
         _slot?.Dispose();
     }
 

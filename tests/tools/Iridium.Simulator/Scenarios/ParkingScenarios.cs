@@ -10,7 +10,7 @@ internal static class ParkingScenarios
 {
     private const string Source = """
         import asyncio, host
-        from iridium import call, instance
+        from iridium import call, end, instance, me
         def plain(item, seconds): return host.slow(item, seconds)
         def retried(): return host.slow_retry("plain", 40)
         async def awaited_retry(): return await call(host.slow_retry, "awaited", 40)
@@ -21,6 +21,12 @@ internal static class ParkingScenarios
         async def both():
             calls = call(host.slow, "own", 30), call(instance("p", "b").plain, "other", 20)
             return " ".join(await asyncio.gather(*calls))
+        async def abandoning():
+            try: await asyncio.wait_for(call(host.stubborn, "abandoned", 25), 1)
+            except TimeoutError: return await call(host.slow, "next", 1)
+        async def ending():
+            end(me())
+            return await call(host.slow, "a", 6)
         def version(): return 1
         """;
 
@@ -33,6 +39,12 @@ internal static class ParkingScenarios
             Of("parked-backlog", BacklogAsync, "2 without a worker|8|started 0 1 2 3 4 5 6 7"),
             Of("parked-pause", PauseAsync, "served in time|a|started a"),
             Of("parked-upgrade", UpgradeAsync, "a|2|started a"),
+            Of("parked-abandoned", AbandonedAsync, "2 without a request|next|started abandoned next"),
+            Of("parked-end", EndAsync, "a|started a") with
+            {
+                Configure = options =>
+                    (options.Isolation.MaxWorkers, options.Limits.CallTimeout) = (1, TimeSpan.FromSeconds(6)),
+            },
         ];
 
     private static Scenario Of(string name, Func<Stage, Task<string[]>> play, string expected) =>
@@ -117,6 +129,27 @@ internal static class ParkingScenarios
         await stage.Run.DeployAsync("p", Source.Replace("return 1", "return 2"));
         await stage.TakeWorkerAsync(afterStarts: 1);
         return [await stage.A.ResultAsync(call), await stage.A.CallAsync("version")];
+    }
+
+    /// <summary>The call waits for the slot of an abandoned function, whose end wakes nobody.</summary>
+    private static async Task<string[]> AbandonedAsync(Stage stage)
+    {
+        var limits = new TenantLimits { MaxConcurrentHostCalls = 1 };
+        await stage.Run.World.Nodes[0].Tenants.SetLimitsAsync(ProgramId.DefaultTenant, limits);
+        CallId call = await stage.A.SendAsync("abandoning");
+        await stage.TakeWorkerAsync(afterStarts: 1);
+        await stage.Run.SleepAsync(60);
+        return [$"{stage.Run.Payments.SlowStarts.Count} without a request", await stage.A.ResultAsync(call)];
+    }
+
+    /// <summary>The result waits for a worker for longer than the two seconds that a cancelled task has.</summary>
+    private static async Task<string[]> EndAsync(Stage stage)
+    {
+        CallId call = await stage.A.SendAsync("ending");
+        await stage.Run.SleepAsync(5);
+        await stage.TakeWorkerAsync(afterStarts: 1);
+        await stage.Run.SleepAsync(20);
+        return [await stage.A.ResultAsync(call)];
     }
 
     private sealed class Stage(ScenarioRun run, ProgramHandle rival)

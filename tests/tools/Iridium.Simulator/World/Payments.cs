@@ -21,7 +21,7 @@ internal sealed class Payments(Simulation world)
     /// <summary>The items in alphabetical order, for charges that are concurrent.</summary>
     public string Sorted => string.Join(" ", _keys.Keys.Order(StringComparer.Ordinal));
 
-    /// <summary>The item of each start of <c>host.slow</c> and <c>host.slow_retry</c>.</summary>
+    /// <summary>The item of each start of <c>host.slow</c>, <c>host.slow_retry</c> and <c>host.stubborn</c>.</summary>
     public List<string> SlowStarts { get; } = [];
 
     public bool Has(string item) => _keys.ContainsKey(item);
@@ -39,6 +39,7 @@ internal sealed class Payments(Simulation world)
             new HostFunctionOptions { Retry = new RetryPolicy() }
         );
         functions.Add("slow", WaitAsync, new HostFunctionOptions { IsAtMostOnce = true });
+        functions.Add("stubborn", (string item, double seconds) => WaitAsync(item, seconds, CancellationToken.None));
         functions.Add(
             "slow_retry",
             (string item, double seconds, CancellationToken cancelled) =>

@@ -24,6 +24,7 @@ internal sealed class SimulatedHost(Simulation world)
         "host.report",
         "host.slow",
         "host.slow_retry",
+        "host.stubborn",
     ];
 
     public Payments Payments { get; } = new(world);

@@ -70,7 +70,8 @@ internal sealed class HostFunctionCaller(
         }
         finally
         {
-            _ = ReleaseAfterAsync(running, () => _ = permits.ReleaseAsync());
+            Task? parking = activation.Parking?.Task;
+            _ = ReleaseAfterAsync(running, () => _ = permits.ReleaseAsync(parking));
         }
         Telemetry.EndHostCall(span, program.Tenant, function.Name, began, result.Type);
         return result;
