@@ -12,6 +12,8 @@ internal sealed class Studio(Simulation world, Clients clients, string name) : O
     /// <summary>The deployment that the handlers call.</summary>
     private const string Books = "books";
 
+    private const string Exists = "SELECT 1 FROM iridium_run WHERE number = $1 AND status <> 'raised'";
+
     private const string Common = $$"""
         import asyncio, host, random
         from iridium import call, end, http, instance, me, on, send
@@ -129,12 +131,12 @@ internal sealed class Studio(Simulation world, Clients clients, string name) : O
         return [.. _bookings.SelectMany(one => one.Audit(history, World.Runs.Effects))];
     }
 
-    /// <summary>Returns the runs that exist now.</summary>
+    /// <summary>Returns the runs that exist now, apart from those whose callers have got their exceptions.</summary>
     private RunVersion[] ReadRuns(params RunStatus[] statuses) =>
         [
             .. from run in World.Runs.Read(Name)
             where statuses.Contains(run[^1].Status)
-            where World.Store.Read("SELECT 1 FROM iridium_run WHERE number = $1", run[^1].Number) == 1
+            where World.Store.Read(Exists, run[^1].Number) == 1
             select run[^1],
         ];
 

@@ -52,7 +52,7 @@ internal sealed class RunHistory(Simulation world)
                             row.Text("tenant"),
                             row.Text("program"),
                             row.TextOrNull("handler"),
-                            row.Named<RunStatus>("status")
+                            row.Text("status") is "raised" ? RunStatus.Failed : row.Named<RunStatus>("status")
                         )
                         {
                             At = TimeSpan.FromTicks(row.Long("at")),
