@@ -246,11 +246,23 @@ public sealed record TenantUsage
 }
 
 /// <summary>The part of a <see cref="TenantUsage"/> that one deployment has caused.</summary>
-/// <param name="Deployment">Its name; empty for work that belongs to none, such as an unnamed script.</param>
-/// <param name="Calls">The number of calls that have completed, including timers.</param>
-/// <param name="Fuel">The fuel, including that of its queries, plans and debugging.</param>
-public sealed record DeploymentUsage(string Deployment, long Calls, long Fuel)
+public sealed record DeploymentUsage
 {
+    /// <summary>Creates one that has used nothing.</summary>
+    public DeploymentUsage() { }
+
+    internal DeploymentUsage(string deployment, long calls, long fuel) =>
+        (Deployment, Calls, Fuel) = (deployment, calls, fuel);
+
+    /// <summary>Its name; empty for work that belongs to none, such as an unnamed script.</summary>
+    public string Deployment { get; init; } = "";
+
+    /// <summary>The number of calls that have completed, including timers.</summary>
+    public long Calls { get; init; }
+
+    /// <summary>The fuel, including that of its queries, plans and debugging.</summary>
+    public long Fuel { get; init; }
+
     /// <summary>Adds up the parts of each deployment, and leaves out those that have used nothing.</summary>
     internal static DeploymentUsage[] Sum(IEnumerable<DeploymentUsage> parts) =>
         [

@@ -154,8 +154,11 @@ internal sealed class TenantTable(SqlDatabase database)
     )
     {
         List<SqlText> rows = [];
-        foreach ((string name, long calls, long fuel) in used.DefaultIfEmpty(new("", 0, 0)))
-            rows.Add($"SELECT {name} AS deployment, {(rows is [] ? programs : 0)} AS p, {calls} AS c, {fuel} AS f");
+        foreach (DeploymentUsage part in used.DefaultIfEmpty(new DeploymentUsage()))
+        {
+            long added = rows is [] ? programs : 0;
+            rows.Add($"SELECT {part.Deployment} AS deployment, {added} AS p, {part.Calls} AS c, {part.Fuel} AS f");
+        }
         SqlText free = $"SELECT u.slot {OfTenant} AND u.deployment = n.deployment LIMIT 1 {Db.SkipLocked}";
         transaction.AddIndependent(
             $"""
@@ -174,8 +177,9 @@ internal sealed class TenantTable(SqlDatabase database)
 
     /// <summary>Returns the rows of a tenant's usage. A deployment can have several.</summary>
     public Task<IReadOnlyList<DeploymentUsage>> ListUsageAsync(string tenant) =>
-        database.QueryAsync<DeploymentUsage>(
-            $"SELECT deployment, calls, fuel FROM iridium_usage WHERE tenant = {RowOf(tenant)}"
+        database.QueryAsync(
+            $"SELECT deployment, calls, fuel FROM iridium_usage WHERE tenant = {RowOf(tenant)}",
+            row => new DeploymentUsage(row.Text("deployment"), row.Long("calls"), row.Long("fuel"))
         );
 
     /// <summary>Creates the tenant if necessary, and changes its settings.</summary>
