@@ -3,6 +3,12 @@
 -- The key of a tenant's rows begins with the tenant. Strings that programs control are bytes, because they can contain
 -- NUL. The comment above an index names the query that needs it.
 -- Names have the collation "C", so that they sort by their bytes, as on SQLite.
+--
+-- Each table ends with what the erasure of a subject does to its columns of text, and ErasureRuleTests checks that:
+--   deletes   The subject's rows are deleted.
+--   clears    The subject's rows stay, without this text.
+--   keeps     It can mention the subject until its row expires. docs/embed/events.md must say so.
+--   ignores   It holds code, settings or the node's own text, and nothing about a subject.
 
 -- ============================================================
 -- The store and its nodes
@@ -21,6 +27,7 @@ CREATE TABLE iridium_store (
     has_health_handler BOOLEAN NOT NULL DEFAULT FALSE, -- Whether any node has ever had one.
     stopped_recipes TEXT NOT NULL DEFAULT '', -- The cancelled rollouts, in the form of iridium_node.recipes.
     PRIMARY KEY (id)
+    -- Erasure ignores id, fingerprint, link_key, stopped_recipes.
 );
 INSERT INTO iridium_store (id, schema_version, oldest_level, revision, generation)
 VALUES (replace(CAST(gen_random_uuid() AS TEXT), '-', ''), 1, 4, 0, 0);
@@ -37,6 +44,7 @@ CREATE TABLE iridium_revision (
     revision BIGINT NOT NULL,
     tenant TEXT COLLATE "C" NOT NULL,
     PRIMARY KEY (revision)
+    -- Erasure ignores tenant.
 );
 
 -- The nodes. This table alone decides who is a member and who holds a lease.
@@ -59,6 +67,7 @@ CREATE TABLE iridium_node (
     host_functions TEXT NOT NULL,
     recipes TEXT NOT NULL DEFAULT '',       -- Those of its application, each as NAME=VERSION, with slashes between.
     PRIMARY KEY (id)
+    -- Erasure ignores alias, address, unreachable, problem, iridium_version, host_functions, recipes.
 );
 
 -- The messages between a standby and another node, until their recipient has read them. Any of them may be lost.
@@ -69,6 +78,8 @@ CREATE TABLE iridium_message (
     party TEXT NOT NULL,                    -- Whose turn it takes: a tenant's name, or empty for the nodes' own.
     written_at TIMESTAMPTZ NOT NULL,
     data BYTEA NOT NULL
+    -- Erasure keeps data.
+    -- Erasure ignores party.
 );
 -- The poll of a node for its recent messages.
 CREATE INDEX iridium_message_recipient ON iridium_message (recipient, written_at);
@@ -108,6 +119,7 @@ CREATE TABLE iridium_tenant (
     sampled_fuel BIGINT NOT NULL DEFAULT 0,
     sampled_stored_bytes BIGINT NOT NULL DEFAULT 0,
     CHECK ((name IS NULL) = (deleted_by IS NOT NULL))
+    -- Erasure ignores name, isolation, grants.
 );
 
 -- A tenant's usage is the sum of its rows. A transaction adds to a slot that no other holds, and so never waits.
@@ -119,6 +131,7 @@ CREATE TABLE iridium_usage (
     calls BIGINT NOT NULL,
     fuel BIGINT NOT NULL,
     PRIMARY KEY (tenant, deployment, slot)
+    -- Erasure ignores deployment.
 );
 
 -- What a tenant's usage has gained in a minute or an hour.
@@ -146,6 +159,7 @@ CREATE TABLE iridium_token (
     secret_hash BYTEA NOT NULL,
     UNIQUE (tenant, id),
     CHECK (state IN ('active', 'revoked', 'tenant_deleted'))
+    -- Erasure ignores tenant, id, name, secret_hash.
 );
 
 -- The credentials that nodes add to programs' HTTP requests.
@@ -158,6 +172,7 @@ CREATE TABLE iridium_secret (
     key_id BIGINT NOT NULL,                 -- Which key of the nodes' configuration has encrypted it.
     ciphertext BYTEA NOT NULL,
     PRIMARY KEY (tenant, name)
+    -- Erasure ignores name, host, placement, ciphertext.
 );
 
 -- The URLs at which other services publish events.
@@ -171,6 +186,7 @@ CREATE TABLE iridium_webhook (
     ciphertext BYTEA,                       -- Its signing keys, if it has any, encrypted as a secret is.
     activity TEXT,                          -- Counts and the latest deliveries, in JSON of a bounded size.
     PRIMARY KEY (tenant, name)
+    -- Erasure ignores name, path, scheme, ciphertext, activity.
 );
 
 -- The rate limits that operators have set. A row without a tenant limits all tenants together.
@@ -179,6 +195,7 @@ CREATE TABLE iridium_rate_limit (
     name TEXT COLLATE "C" NOT NULL,
     definition TEXT NOT NULL,               -- In JSON.
     UNIQUE (tenant, name)
+    -- Erasure ignores name, definition.
 );
 
 -- What does not run, and why. The scope is a tenant or a deployment. The pause of an import begins as 'staging', and
@@ -195,6 +212,7 @@ CREATE TABLE iridium_pause (
     steps BIGINT NOT NULL DEFAULT 0,        -- The transactions that an import has committed.
     PRIMARY KEY (tenant, id),
     CHECK ((scope = 'deployment') = (deployment IS NOT NULL))
+    -- Erasure ignores deployment.
 );
 
 -- ============================================================
@@ -206,6 +224,7 @@ CREATE TABLE iridium_blob (
     hash TEXT COLLATE "C" NOT NULL,
     data BYTEA,                             -- Null if iridium_blob_piece lists its pieces.
     PRIMARY KEY (hash)
+    -- Erasure ignores hash, data.
 );
 
 -- The blobs that make up a large one. Versions that have the same packages share most of them.
@@ -214,6 +233,7 @@ CREATE TABLE iridium_blob_piece (
     place BIGINT NOT NULL,
     piece TEXT COLLATE "C" NOT NULL,
     PRIMARY KEY (whole, place)
+    -- Erasure ignores whole, piece.
 );
 -- Whether a blob is still a piece of another.
 CREATE INDEX iridium_blob_piece_piece ON iridium_blob_piece (piece);
@@ -227,6 +247,7 @@ CREATE TABLE iridium_blob_hold (
     hash TEXT COLLATE "C" NOT NULL,
     held_since TIMESTAMPTZ,                 -- Null once it is released.
     PRIMARY KEY (tenant, kind, holder, id)
+    -- Erasure ignores holder, hash.
 );
 -- The holds that have ended.
 CREATE INDEX iridium_blob_hold_time ON iridium_blob_hold (held_since, tenant);
@@ -254,6 +275,7 @@ CREATE TABLE iridium_deployment (
     recipe_problem BYTEA,                   -- Why the latest update has failed.
     recipe_retry_at TIMESTAMPTZ,            -- When to try that again, unless it was rejected.
     PRIMARY KEY (tenant, name, version)
+    -- Erasure ignores name, template, image, handlers, schedules, recipe_problem.
 );
 -- The tenants that have an earlier version of a recipe.
 CREATE INDEX iridium_deployment_recipe ON iridium_deployment (name, recipe_offer) WHERE recipe_offer IS NOT NULL;
@@ -281,6 +303,7 @@ CREATE TABLE iridium_origin (
     UNIQUE (tenant, deployment, version, template, image, kind),
     CHECK (kind IN ('one_shot', 'service', 'interactive')),
     CHECK ((deployment IS NULL) = (deleted_by IS NOT NULL))
+    -- Erasure ignores deployment, template, image.
 );
 -- Whether a program's history can refer to a blob.
 CREATE INDEX iridium_origin_template ON iridium_origin (template, tenant);
@@ -341,6 +364,7 @@ CREATE TABLE iridium_program (
     PRIMARY KEY (tenant, name),
     CHECK (status IN ('running', 'idle', 'waiting', 'failing', 'stalled', 'faulted', 'completed',
         'failed', 'terminated', 'lost'))
+    -- Erasure deletes name, preferred_node, waits_at, labels, crashes, detail, tasks, last_failure, rejection.
 );
 -- Lists and counts by deployment and version.
 CREATE INDEX iridium_program_origin ON iridium_program (origin, status, name, old_calls);
@@ -383,6 +407,7 @@ CREATE TABLE iridium_journal (
     checksum BIGINT NOT NULL,
     data BYTEA NOT NULL,
     PRIMARY KEY (tenant, instance, sequence)
+    -- Erasure deletes data.
 );
 
 -- A program's state after the journal entry of the same sequence number.
@@ -397,6 +422,7 @@ CREATE TABLE iridium_snapshot (
     pinned_after BIGINT,                    -- The history from that snapshot to this one shows a failure or an upgrade.
     data BYTEA NOT NULL,
     PRIMARY KEY (tenant, instance, sequence)
+    -- Erasure deletes data.
 );
 
 -- What programs have printed.
@@ -411,6 +437,7 @@ CREATE TABLE iridium_output (
     checksum BIGINT NOT NULL,
     data BYTEA NOT NULL,
     PRIMARY KEY (tenant, instance, end_offset)
+    -- Erasure deletes data.
 );
 
 -- The results of calls, by idempotency key or call id.
@@ -424,6 +451,7 @@ CREATE TABLE iridium_call (
     checksum BIGINT NOT NULL,
     data BYTEA NOT NULL,
     PRIMARY KEY (tenant, instance, key)
+    -- Erasure deletes key, data.
 );
 -- The results that have expired.
 CREATE INDEX iridium_call_expiry ON iridium_call (expires_at);
@@ -455,6 +483,7 @@ CREATE TABLE iridium_pending (
     CHECK (kind IN ('approval', 'start', 'callback')),
     CHECK (status IN ('pending', 'completed', 'failed', 'expired', 'cancelled')),
     CHECK ((status IS NULL) = (kind = 'start'))
+    -- Erasure deletes id, call_key, function, decided_by, message, description, arguments, result.
 );
 -- The call that a decision names.
 CREATE INDEX iridium_pending_id ON iridium_pending (id, tenant);
@@ -471,6 +500,7 @@ CREATE TABLE iridium_label (
     term BYTEA NOT NULL,                    -- What a search gives: key=value, or the group's id.
     name TEXT COLLATE "C" NOT NULL,         -- The program's, so that the index is in the order of a list.
     PRIMARY KEY (tenant, instance, kind, term)
+    -- Erasure deletes term, name.
 );
 -- Lists by label or by group.
 CREATE INDEX iridium_label_term ON iridium_label (term, kind, tenant, name, instance);
@@ -491,6 +521,7 @@ CREATE TABLE iridium_deletion (
     number BIGINT NOT NULL,                 -- Its place among all deletions.
     is_replacement BOOLEAN NOT NULL,        -- The program had ended, and only made room for start().
     PRIMARY KEY (tenant, subject, scope)
+    -- Erasure ignores tenant.
 );
 -- The latest deletion, and those that have expired.
 CREATE INDEX iridium_deletion_number ON iridium_deletion (number);
@@ -514,6 +545,8 @@ CREATE TABLE iridium_occurrence (
     place BYTEA NOT NULL,
     message BYTEA NOT NULL,
     PRIMARY KEY (tenant, id)
+    -- Erasure clears message.
+    -- Erasure ignores type, place.
 );
 
 -- The groups of failures that have the same deployment, type and place.
@@ -535,6 +568,8 @@ CREATE TABLE iridium_failure (
     PRIMARY KEY (tenant, number),
     UNIQUE (tenant, id),
     CHECK ((id IS NULL) = is_deleted)
+    -- Erasure clears program, message.
+    -- Erasure ignores id, deployment, type, place.
 );
 -- The groups that have open failures, and those that have expired.
 CREATE INDEX iridium_failure_last ON iridium_failure (health, last_at);
@@ -587,6 +622,8 @@ CREATE TABLE iridium_job (
     CHECK (kind IN ('upgrade', 'delete_deployment', 'delete_tenant', 'call', 'retry', 'dismiss',
         'cancel', 'resume', 'terminate', 'delete', 'redeliver', 'roll_out')),
     CHECK (status IN ('running', 'completed', 'failed', 'cancelled'))
+    -- Erasure keeps goal, error, after_name, filter_text, definition.
+    -- Erasure ignores tenant, deployment, idempotency_key, selected, function.
 );
 -- The jobs that run, and those to remove.
 CREATE INDEX iridium_job_ended ON iridium_job (is_dropped, ended_at);
@@ -603,6 +640,7 @@ CREATE TABLE iridium_outcome (
     detail BYTEA,
     PRIMARY KEY (tenant, job, name),
     CHECK (status IN ('selected', 'succeeded', 'failed', 'skipped'))
+    -- Erasure keeps name, detail.
 );
 -- A batch's next programs, and its outcomes by status.
 CREATE INDEX iridium_outcome_status ON iridium_outcome (tenant, job, status, name);
@@ -632,6 +670,8 @@ CREATE TABLE iridium_event (
     data BYTEA,                             -- The whole event, as a StoredEvent of journal.proto.
     PRIMARY KEY (tenant, number),
     UNIQUE (tenant, id_hash, source_hash)
+    -- Erasure clears id, type, source, subject, data.
+    -- Erasure ignores webhook.
 );
 -- A tenant's log in its order, and its oldest history.
 CREATE INDEX iridium_event_log ON iridium_event (tenant, published_at, number) WHERE data IS NOT NULL;
@@ -675,6 +715,8 @@ CREATE TABLE iridium_run (
     packed_instance BYTEA,                  -- What is left of the event's own instance. See PackedInstanceTable.
     PRIMARY KEY (tenant, number),
     UNIQUE (tenant, program, key, retry)
+    -- Erasure deletes deployment, program, failure_group, handler, call_key, subject, target, call, cause, outcome.
+    -- Erasure deletes traceback, packed_instance.
 );
 -- The runs of a deployment.
 CREATE INDEX iridium_run_deployment ON iridium_run (tenant, deployment, number);
@@ -726,6 +768,7 @@ CREATE TABLE iridium_inbox (
     call_number BIGINT,                     -- The target's call or host call that it is about.
     arguments BYTEA,
     PRIMARY KEY (tenant, key)
+    -- Erasure deletes key, target, reason, function, deployment, awaits, arguments.
 );
 -- The events of an instance in their order, and its notices. The condition keeps PostgreSQL from choosing it for a
 -- search by key, as it would whenever it has last seen the table empty.
