@@ -19,6 +19,11 @@ internal interface IRuntimeObserver
     /// <summary>Such a message of a live program has had its final response.</summary>
     void MessageEnded(ScheduledCall message, Protocol.IResponse response) { }
 
+    void CallAccepted(Call call) { }
+
+    /// <summary>An accepted call has been cancelled before its start.</summary>
+    void CallWithdrawn(Call call, CallResult result) { }
+
     void CallStarted(Call call) { }
 
     /// <param name="call">Null for a service's top-level code.</param>

@@ -814,12 +814,13 @@ internal sealed class ProgramRuntime
             ?? throw Journal.Diverged("it has run a call that was cancelled before it started");
         if (!Host.Schedule.RemoveDelayed(call))
             Inbox.Remove(call);
-        // The result's retention would otherwise count from the time at which the call was due.
-        call.Due = 0;
         CallResult result =
             withdrawn.Deadlock.Length > 0
                 ? CallResult.Raised("RuntimeError", withdrawn.Deadlock)
                 : CallResult.Raised(CallResult.Cancelled, $"{call.Function}() was cancelled before it started");
+        Journal.Observer?.CallWithdrawn(call, result);
+        // The result's retention would otherwise count from the time at which the call was due.
+        call.Due = 0;
         Inbox.Complete(call, result, withdrawn.At);
     }
 
@@ -830,6 +831,7 @@ internal sealed class ProgramRuntime
         {
             case { CallAccepted: { } call }:
                 Inbox.Accept(call);
+                Journal.Observer?.CallAccepted(call);
                 Deadlocks.Examine(call.Chain);
                 if (call.Due > 0)
                     Host.Schedule.AddDelayed(call);

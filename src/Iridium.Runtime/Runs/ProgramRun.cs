@@ -24,7 +24,7 @@ internal sealed record ProgramRun(long Key, RunCause Cause, DateTimeOffset Start
 
     public string Traceback { get; init; } = "";
 
-    /// <summary>The time of a timer that has not started; otherwise null.</summary>
+    /// <summary>The time of a timer, or the arrival of a send, that has not started; otherwise null.</summary>
     public DateTimeOffset? DueAt { get; init; }
 
     /// <summary>The program to which it sends its call; null if its own program runs the function.</summary>

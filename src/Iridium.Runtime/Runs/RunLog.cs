@@ -29,7 +29,7 @@ internal sealed class RunLog(ProgramRuntime runtime)
 
     private readonly OrderedDictionary<long, ProgramRun> _changed = [];
 
-    /// <summary>The unlisted timers and sends that have started since the latest commit.</summary>
+    /// <summary>The unlisted timers and sends that have started or arrived since the latest commit.</summary>
     private readonly Dictionary<long, Call> _unlisted = [];
 
     /// <summary>Why other programs do not take the sends of this one, by their names.</summary>
@@ -130,10 +130,28 @@ internal sealed class RunLog(ProgramRuntime runtime)
             Traceback = Excerpt.Of(failure.Traceback, MaxTraceback),
         };
 
+    /// <summary>Notes that a call has been accepted. The next commit lists a send that has not ended by then.</summary>
+    /// <remarks>Its sender is done with it, so the end of this program would lose it without a run.</remarks>
+    public void Accept(Call call)
+    {
+        if (runtime.IsLive && IsSend(call))
+            _unlisted[ProgramRun.KeyOf(call)] = call;
+    }
+
+    /// <summary>Notes that an accepted call will never start.</summary>
+    public void Drop(Call call, CallResult result)
+    {
+        if (!runtime.IsLive || !IsSend(call))
+            return;
+        _unlisted.Remove(ProgramRun.KeyOf(call));
+        Put(End(runtime, DescribeQueued(call), call, result));
+    }
+
     public void Start(Call call)
     {
         long key = ProgramRun.KeyOf(call);
-        bool isListed = ListsAll || call.Event is not null || call.Run != 0 || !runtime.IsLive;
+        bool hasRow = call.Event is not null || call.Run != 0 || (IsSend(call) && !_unlisted.ContainsKey(key));
+        bool isListed = ListsAll || hasRow || !runtime.IsLive;
         _started[key] = (runtime.Output.PrintedEnd, isListed);
         if (call.Run != 0)
             _changed.Remove(key);
@@ -217,8 +235,13 @@ internal sealed class RunLog(ProgramRuntime runtime)
     /// <summary>Forgets the calls of a program that has ended. The store cancels their runs and its timers'.</summary>
     public void Clear()
     {
+        if (runtime.Execution.Service.InitializationFailure is { } failure)
+        {
+            foreach (Call call in runtime.Inbox.Queued)
+                Drop(call, failure);
+        }
+        ListUnfinished();
         _started.Clear();
-        _unlisted.Clear();
         _running = null;
     }
 
@@ -242,13 +265,7 @@ internal sealed class RunLog(ProgramRuntime runtime)
     /// <summary>Returns the runs for the next commit, in the order of their starts.</summary>
     public ProgramRun[] Take()
     {
-        // If one of these failed in a later activation, nothing but its row would have its arguments.
-        foreach ((long key, Call call) in _unlisted)
-        {
-            _started[key] = _started[key] with { IsListed = true };
-            Report(call, hasFailed: false);
-        }
-        _unlisted.Clear();
+        ListUnfinished();
         NoteRunningCall();
         ProgramRun[] taken = _changed.Count == 0 ? [] : [.. _changed.Values];
         _changed.Clear();
@@ -258,7 +275,32 @@ internal sealed class RunLog(ProgramRuntime runtime)
     private static bool CanBeRedelivered(Call call) =>
         call is { Event: null, CallMode: CallMode.OneWay, Arguments.IsEmpty: false };
 
+    private static bool IsSend(Call call) => call is { Sender: not 0, Function: not "" } && CanBeRedelivered(call);
+
     private void Put(ProgramRun run) => _changed[run.Key] = run;
+
+    /// <remarks>If one of these failed in a later activation, nothing but its row would have its arguments.</remarks>
+    private void ListUnfinished()
+    {
+        foreach ((long key, Call call) in _unlisted)
+        {
+            if (_started.TryGetValue(key, out (long OutputStart, bool IsListed) started))
+            {
+                _started[key] = started with { IsListed = true };
+                Report(call, hasFailed: false);
+            }
+            else
+                Put(DescribeQueued(call) with { Call = null });
+        }
+        _unlisted.Clear();
+    }
+
+    /// <summary>Returns the run of a send that has not started here. It is like that of a due timer.</summary>
+    private ProgramRun DescribeQueued(Call call)
+    {
+        ProgramRun run = Describe(runtime, call, runtime.Output.PrintedEnd);
+        return run with { StartedAt = DateTimeOffset.FromUnixTimeMilliseconds(call.At), DueAt = run.StartedAt };
+    }
 
     private ProgramRun DescribeSend(ScheduledCall message)
     {

@@ -246,6 +246,11 @@ internal sealed class HostedProgram
             case Invoke { IsJson: true } call:
                 BindAndHandle(delivery, call, bound, now);
                 break;
+            // If the top-level code fails first, the send is a failed run of its sender, which outlasts this program.
+            case Invoke { Mode: CallMode.OneWay, Cancels: 0, IsFromInbox: false } when _runtime.Execution.IsStarting:
+                CatchUp(step);
+                _runtime.Requests.Handle(delivery, now);
+                break;
             case Invoke or WriteLine or GetResult or CancelCall or Terminate:
                 _runtime.Requests.Handle(delivery, now);
                 break;

@@ -42,6 +42,10 @@ internal sealed class StepObserver(ProgramRuntime runtime) : IRuntimeObserver
 
     public void MessageEnded(ScheduledCall message, IResponse response) => Runs.Deliver(message, response);
 
+    public void CallAccepted(Call call) => Runs.Accept(call);
+
+    public void CallWithdrawn(Call call, CallResult result) => Runs.Drop(call, result);
+
     public void CallStarted(Call call)
     {
         SpanOf(call);

@@ -1,5 +1,6 @@
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Features.Deployments;
+using Iridium.Actors.Features.Events;
 using Iridium.Actors.Tests.Archives;
 using Iridium.Runtime.Runs;
 using static Iridium.Tests.TestNode;
@@ -203,6 +204,64 @@ public sealed class RedeliveryTests : EventTest
         Assert.Equal(0, (await Client.GetProgram("app", "a").DescribeAsync()).OpenFailures);
     }
 
+    [Fact]
+    public async Task A_send_whose_target_cannot_start_is_repaired_at_its_sender()
+    {
+        await Client.DeployAsync("other", new("1 / 0\ndef take(text): pass", "other.py"), new() { SkipPlan = true });
+        await DeployAsync("app", Handler("copy", PerSubject, "send(instance('other', 'k').take, event.data)"));
+        await PublishAllAsync("x");
+        await Until(async () => (await FailedSendsAsync()).Length == 1);
+        await DeployAsync("other", "def take(text): note(text)");
+
+        Assert.Equal(1, await RedeliverAsync(All with { Again = true }));
+
+        await NotesAsync("x");
+    }
+
+    [Fact]
+    public async Task A_send_that_is_not_granted_fails_again_until_it_is()
+    {
+        await DeployAsync("other", "def take(text): note(text)");
+        await DeployAsync("app", Handler("copy", PerSubject, "send(instance('other').take, event.data)"));
+        await Tenant.SetGrantsAsync(new Grants { CallPrograms = false });
+        await PublishAllAsync("x");
+        await Until(async () => (await FailedSendsAsync()).Length == 1);
+
+        Assert.Equal(1, await RedeliverAsync(All with { Again = true }));
+
+        await RunsAsync(RunStatus.Queued, 0);
+        Assert.Contains("call-programs", Assert.Single(await FailedSendsAsync()).Reason);
+        Assert.Empty(Notes);
+        await Tenant.SetGrantsAsync(new Grants());
+        Assert.Equal(1, await RedeliverAsync(All with { Again = true }));
+        await NotesAsync("x");
+    }
+
+    [Fact]
+    public async Task An_event_on_its_way_cannot_pass_a_redelivered_one()
+    {
+        await StartNodeAsync();
+        await DeployAsync("app", Handler("copy", Serial, "1 / 0"));
+        await PublishAllAsync("1", "2");
+        await ReasonAsync("copy() has failed");
+        await App.SetStateAsync(DeploymentState.Paused);
+        Assert.Equal(1, await RedeliverAsync(All with { Again = true }));
+        ProgramStore store = Host.Services.Session.Store!;
+        ProgramId id = Client.GetProgram("app", "a").Id;
+        await Until(async () => (await store.FindProgramAsync(id))!.State.Owner is null);
+        ProgramRecord row = (await store.FindProgramAsync(id))!;
+        InboxPage page = await store.Inbox.ReadAsync(new InboxQueue(id));
+        Assert.Equal([true, false], page.Rows.Select(one => one.IsRedelivered));
+
+        Assert.Equal(CommitOutcome.Fenced, await AcceptAsync(page.Rows[1]));
+
+        Assert.Equal(CommitOutcome.Committed, await AcceptAsync(page.Rows[0]));
+        Assert.Equal(CommitOutcome.Committed, await AcceptAsync(page.Rows[1]));
+
+        Task<CommitOutcome> AcceptAsync(InboxRow one) =>
+            store.CommitAsync(new(row, CommitKind.Append) { AcceptedEvents = [new(one.Key, IsNew: true)] });
+    }
+
     [Theory, InlineData(false), InlineData(true)]
     public async Task A_retry_loses_to_a_repair_that_has_closed_its_run(bool isDismissed)
     {
@@ -230,6 +289,9 @@ public sealed class RedeliveryTests : EventTest
 
     private static string Handler(string name, string form, string body = "note(event.data)") =>
         $"@on('sync'{form})\ndef {name}(event): {body}\n";
+
+    private async Task<RunDescription[]> FailedSendsAsync() =>
+        await Client.ListRunsAsync(new() { Status = RunStatus.Failed }).Where(run => run.Target != null).ToArrayAsync();
 
     private async Task PublishAllAsync(params string[] all)
     {

@@ -353,6 +353,39 @@ public sealed class TimerRunTests : EventTest
         await ExpectCallAsync("take", "Ada");
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_send_that_is_queued_at_its_target_is_a_run_there(bool isDisabled)
+    {
+        await StartNodeAsync();
+        await DeployAsync("app", "def block(): note('blocked'); wait()\ndef take(name): note(name)");
+        await DeployAsync("shop", "@on('go')\ndef go(event): send(instance('app').take, 'Ada')");
+        await Client.GetProgram("app").SendAsync("block", []);
+        await NotesAsync("blocked");
+
+        await PublishAsync("go");
+
+        await ExpectAsync("take", Waiting);
+        if (isDisabled)
+            await Client.GetDeploymentHandle("app").SetStateAsync(DeploymentState.Disabled);
+        Released.SetResult();
+        await ExpectAsync("take", isDisabled ? Cancelled : Succeeded);
+    }
+
+    [Fact]
+    public async Task A_send_has_failed_if_the_top_level_code_of_its_target_fails_later()
+    {
+        await StartNodeAsync();
+        await ForceAsync("wait()\n1 / 0\ndef take(name): pass");
+        await DeployAsync("shop", "@on('go')\ndef go(event): send(instance('app', 'k').take, 'Ada')");
+        await PublishAsync("go");
+        await ExpectAsync("take", Waiting);
+
+        Released.SetResult();
+
+        Assert.Contains("ZeroDivisionError", (await ExpectAsync("take", RunStatus.Failed))[0].Reason);
+        await ExpectCallAsync("take", "Ada");
+    }
+
     private async Task UpgradeAsync(string source)
     {
         await ForceAsync(source);

@@ -46,10 +46,6 @@ internal sealed record Booking(string Id, Form Form, Chore[] Chores)
     /// <summary>Whether anyone has stopped a program that works for it.</summary>
     public bool MayBeCancelled { get; set; }
 
-    /// <summary>The sends that their target had accepted when it was disabled.</summary>
-    /// <remarks>A known gap: a call has no run until it starts, so such a send can be lost without one.</remarks>
-    public HashSet<Chore> Accepted { get; } = [];
-
     /// <summary>Returns the rules that it breaks, if the system is at rest.</summary>
     /// <param name="history">The versions of each run of its tenant.</param>
     public IEnumerable<string> Audit(RunVersion[][] history, IEnumerable<Effect> all)
@@ -85,8 +81,7 @@ internal sealed record Booking(string Id, Form Form, Chore[] Chores)
         {
             RunVersion[] own = [.. runs.Where(run => Mentions(run, $"{Id} {chore}'")).Select(run => run[^1])];
             bool isTimer = chore is Chore.Timer or Chore.FailingTimer or Chore.TimerToOther;
-            bool isExcused =
-                Accepted.Contains(chore) || own.Any(run => run.Status is RunStatus.Cancelled or RunStatus.Dismissed);
+            bool isExcused = own.Any(run => run.Status is RunStatus.Cancelled or RunStatus.Dismissed);
             if (!draws[$"{chore}"].Contains(returned[^1]) && !(isExcused && chore >= Chore.Send))
                 yield return $"A succeeded run has all of its effects, but no run says why '{Id} {chore}' is missing";
             if (isTimer && !own.Any(run => run.HasEvent))

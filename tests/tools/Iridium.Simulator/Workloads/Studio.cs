@@ -227,10 +227,6 @@ internal sealed class Studio(Simulation world, Clients clients, string name) : O
     private async Task DisableAsync()
     {
         await SetStateAsync(Books, DeploymentState.Disabled);
-        foreach (Booking one in _bookings)
-            one.Accepted.UnionWith(
-                one.Chores.Where(chore => World.Store.HasJournaled($"{one.Id} {chore}", $"{Books}/{one.Form}"))
-            );
         await PublishAsync();
         await World.DelayAsync(0.5, 8);
         await SetStateAsync(Books, DeploymentState.Active);
