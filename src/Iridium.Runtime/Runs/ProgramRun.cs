@@ -1,6 +1,7 @@
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using System.Text;
+using Google.Protobuf;
 using Iridium.Runtime.Execution;
 
 namespace Iridium.Runtime.Runs;
@@ -55,6 +56,30 @@ internal sealed record ProgramRun(long Key, RunCause Cause, DateTimeOffset Start
     public bool HoldsEvents { get; init; }
 
     public bool IsOpenFailure => Status == RunStatus.Failed && !IsObserved;
+
+    /// <summary>Returns what <see cref="Call"/> keeps of a call.</summary>
+    public static Call Keep(Call call) =>
+        new()
+        {
+            Function = call.Function,
+            Arguments = call.Arguments,
+            Depth = call.Depth,
+        };
+
+    /// <summary>Returns whether bytes from a worker or an archive are a result of <see cref="Keep"/>.</summary>
+    /// <remarks>A node sends them in its own name, so other fields could cancel the calls of its clients.</remarks>
+    public static bool IsKept(ReadOnlySpan<byte> bytes)
+    {
+        try
+        {
+            Call call = Execution.Call.Parser.ParseFrom(bytes);
+            return call.Equals(Keep(call));
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return false;
+        }
+    }
 
     /// <summary>Returns the key of an event's run, which the store needs before the handler starts.</summary>
     public static long KeyOf(string idempotencyKey) =>

@@ -66,14 +66,7 @@ internal sealed class RunLog(ProgramRuntime runtime)
             outputStart
         )
         {
-            Call = CanBeRedelivered(call)
-                ? new Call
-                {
-                    Function = call.Function,
-                    Arguments = call.Arguments,
-                    Depth = call.Depth,
-                }.ToByteArray()
-                : null,
+            Call = CanBeRedelivered(call) ? ProgramRun.Keep(call).ToByteArray() : null,
             HandlerRun = call.HandlerRun,
         };
     }

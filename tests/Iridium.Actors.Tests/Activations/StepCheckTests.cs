@@ -1,4 +1,6 @@
+using Google.Protobuf;
 using Iridium.Actors.Engine.Activations;
+using Iridium.Runtime.Runs;
 
 namespace Iridium.Actors.Tests.Activations;
 
@@ -18,5 +20,20 @@ public sealed class StepCheckTests
         };
 
         Assert.Equal(violation, check.Check(commit));
+    }
+
+    [Fact]
+    public void A_run_keeps_only_a_call_that_the_node_may_send_in_its_own_name()
+    {
+        var call = new Call { Function = "take", Depth = 1 };
+
+        Assert.Null(Check(call.ToByteArray()));
+        Assert.Equal("it reports an invalid run", Check(new Call(call) { Cancels = 7 }.ToByteArray()));
+        Assert.Equal("it reports an invalid run", Check([0xff]));
+
+        static string? Check(byte[] kept) =>
+            new StepCheck(isDurable: true, sequenceNr: 0, outputEnd: 0, fuel: 0).Check(
+                new RuntimeCommit(0, null, null, [], []) { Runs = [new(-1, new(), default, 0) { Call = kept }] }
+            );
     }
 }

@@ -67,6 +67,7 @@ internal sealed partial class ArchivedRun
             PackedInstance.Length <= (mayBePacked ? Events.PackedInstance.MaxBytes : 0),
             "a run has an invalid instance"
         );
+        ArchiveRules.Require(ProgramRun.IsKept(Call.Span), "a run has an invalid call");
         ArchiveRules.RequireTime(ExpiresAt);
         ArchiveRules.RequireTime(StartedAt);
         ArchiveRules.RequireTime(EndedAt);
@@ -76,7 +77,6 @@ internal sealed partial class ArchivedRun
             PortableRun portable = ToRun(ProgramId.DefaultTenant);
             foreach (string name in new[] { Handler, portable.Run.Subject }.OfType<string>().Where(name => name != ""))
                 Names.ValidateNonEmpty(name, "", "function's or subject's name");
-            Runtime.Execution.Call.Parser.ParseFrom(Call);
         });
     }
 

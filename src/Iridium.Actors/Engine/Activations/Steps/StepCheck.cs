@@ -149,6 +149,7 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
         && Enum.IsDefined(run.Status)
         && run is not ({ Status: RunStatus.Queued } or { Status: RunStatus.Skipped, DueAt: null })
         && (run.Target is null || IsProgram(run.Target))
+        && (run.Call is null || ProgramRun.IsKept(run.Call))
         && (run.Subject is null || IsText(run.Subject))
         && run.Cause.CalculateSize() + run.Outcome.Length + run.Traceback.Length <= MaxText
         // The row of a run that has not ended is billed once, and so has no more than the reason of a send.
@@ -170,6 +171,7 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
         send.Number > 0
         && send.Invoke
             is { Mode: CallMode.Call or CallMode.OneWay, IdempotencyKey: null, DelayMilliseconds: 0, Event: null }
+        && !send.Invoke.IsFromInbox
         && IsProgram(send.Program)
         && IsText(send.Invoke.Function)
         && (send.Invoke.Caller is null || IsProgram(send.Invoke.Caller));
