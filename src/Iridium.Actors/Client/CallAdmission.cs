@@ -93,7 +93,7 @@ internal sealed class CallAdmission(string name, ClientContext context)
         )
             return new(SubmitInOrderAsync(request, permits, timeout, cancellationToken));
         request.Permit = lease;
-        Submit(request, node, tenant);
+        Submit(request, node, tenant, StorageNeed.Start);
         return new(node);
     }
 
@@ -153,12 +153,13 @@ internal sealed class CallAdmission(string name, ClientContext context)
             NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
 
             // An unnamed script must not depend on the store.
-            if (request.Program.Node is null)
-                await TryLoadTenantAsync(node, deadline.Token).ConfigureAwait(false);
+            StorageNeed need = request.Program.Node is null
+                ? await FindNeedAsync(request, node, deadline.Token).ConfigureAwait(false)
+                : StorageNeed.Start;
             cancellationToken.ThrowIfCancellationRequested();
             request.Permit = _shared.TryAcquire(permits)
                 ?? await WaitForReserveAsync(backlog, permits, deadline.Token).ConfigureAwait(false);
-            Submit(request, node, node.Tenants[name]);
+            Submit(request, node, node.Tenants[name], need);
             return node;
         }
         catch (OperationCanceledException) when (deadline.IsCancellationRequested)
@@ -168,34 +169,41 @@ internal sealed class CallAdmission(string name, ClientContext context)
         }
     }
 
-    private async Task TryLoadTenantAsync(NodeServices node, CancellationToken deadline)
+    /// <summary>Loads the tenant. A call counts as started if it may end a waiting run, and so make room.</summary>
+    private async Task<StorageNeed> FindNeedAsync(PendingRequest request, NodeServices node, CancellationToken deadline)
     {
         try
         {
-            await LoadAsync().WaitAsync(deadline).ConfigureAwait(false);
+            return await LoadAsync().WaitAsync(deadline).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (deadline.IsCancellationRequested)
         {
             // A call that stayed here beyond its timeout would count as made after the deletions in between. It goes
             // on with the last known limits, as in any outage.
+            return StorageNeed.Start;
         }
 
-        async Task LoadAsync()
+        async Task<StorageNeed> LoadAsync()
         {
             if (node.Session is { Store: null, Problem: null })
                 await node.Session.RefreshAsync().ConfigureAwait(false);
             Tenant tenant = await node.Tenants.GetAsync(name).ConfigureAwait(false);
-            await tenant.IsFullAsync(StorageNeed.Start).ConfigureAwait(false);
+            bool mayEndRun =
+                await tenant.IsFullAsync(StorageNeed.Start).ConfigureAwait(false)
+                && request.IsOrdered
+                && node.Session.ReachableStore is { } store
+                && await store.Runs.HasWaitingAsync(request.Program).ConfigureAwait(false);
+            return mayEndRun ? StorageNeed.Progress : StorageNeed.Start;
         }
     }
 
-    private void Submit(PendingRequest request, NodeServices node, Tenant tenant)
+    private void Submit(PendingRequest request, NodeServices node, Tenant tenant, StorageNeed need)
     {
         try
         {
             // A tenant that stores too much must still be able to look at its programs.
             if (request.IsOrdered || tenant.IsSuspended)
-                Check(tenant, StorageNeed.Start);
+                Check(tenant, need);
             TakeCall(tenant);
         }
         catch (IridiumException)

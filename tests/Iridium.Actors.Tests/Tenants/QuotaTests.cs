@@ -55,6 +55,43 @@ public sealed class QuotaTests : EventTest
         await Until(() => Notes.Count(note => note == "began") == 2);
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_full_tenant_accepts_what_a_waiting_run_may_wait_for(bool isEvent)
+    {
+        await DeployAsync("app", Sync + "\ndef ring(): open_up(None)");
+        await PublishAsync("sync", "slow", "waiting");
+        await PublishAsync("open", subject: "idle");
+        await RunsAsync(RunStatus.Waiting, 1);
+        await RunsAsync(RunStatus.Succeeded, 1);
+        await LimitAsync(1);
+        await Assert.ThrowsAsync<QuotaExceededException>(() => OpenAsync("idle"));
+        await Assert.ThrowsAsync<QuotaExceededException>(() => OpenAsync("new"));
+
+        await OpenAsync("waiting");
+
+        await Until(() => Notes.Contains("end slow"));
+
+        Task OpenAsync(string subject) =>
+            isEvent ? PublishAsync("open", subject: subject) : Client.GetProgram("app", subject).Call("ring");
+    }
+
+    [Fact]
+    public async Task The_events_for_a_waiting_run_are_rejected_at_four_times_the_limit()
+    {
+        await DeployAsync("app", Sync);
+        await PublishAsync("sync", "slow", "waiting");
+        await RunsAsync(RunStatus.Waiting, 1);
+        await LimitAsync(300_000);
+
+        await Assert.ThrowsAsync<QuotaExceededException>(async () =>
+        {
+            for (int count = 0; count < 100; count++)
+                await PublishAsync("sync", RandomNumberGenerator.GetHexString(100_000), "waiting");
+        });
+
+        Assert.InRange(await StoredAsync(), 900_000, 1_500_000);
+    }
+
     [Fact]
     public async Task The_bytes_of_queued_events_prevent_no_start()
     {

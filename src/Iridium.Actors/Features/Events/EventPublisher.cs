@@ -83,6 +83,32 @@ internal sealed class EventPublisher(
     private static bool IsOfProgram(StoredEvent published) =>
         published.Source.StartsWith(EventNames.ProgramSourcePrefix, StringComparison.Ordinal);
 
+    /// <remarks>
+    /// A run that publishes, or that waits for an event, must be able to finish, or such runs could fill the quota for
+    /// good. The queued events count toward the ceiling, or a script or a client could add any number.
+    /// </remarks>
+    private static async Task RequireRoomAsync(
+        ProgramStore store,
+        string tenant,
+        StoredEvent published,
+        long bytes,
+        long limit
+    )
+    {
+        try
+        {
+            await RequireAsync(IsOfProgram(published) ? StorageCount.CeilingOf(limit) : limit).ConfigureAwait(false);
+        }
+        catch (QuotaExceededException) when (!IsOfProgram(published))
+        {
+            if (!await store.Runs.HasWaitingAsync(tenant, published).ConfigureAwait(false))
+                throw;
+            await RequireAsync(StorageCount.CeilingOf(limit)).ConfigureAwait(false);
+        }
+
+        Task RequireAsync(long most) => store.Database.Storage.RequireRoomAsync(tenant, bytes, most, "The event");
+    }
+
     private async Task DrainAsync(string tenant)
     {
         // The request that has started this must not wait for its permits on behalf of the later ones.
@@ -148,14 +174,10 @@ internal sealed class EventPublisher(
             )
         )
         {
-            // A run that publishes must be able to finish. The queued events count, or a script could add any number.
-            long? limit =
-                IsOfProgram(published) && maxStoredBytes is { } own ? StorageCount.CeilingOf(own) : maxStoredBytes;
             try
             {
-                await store
-                    .Database.Storage.RequireRoomAsync(tenant, pending.Bytes, limit, "The event")
-                    .ConfigureAwait(false);
+                if (maxStoredBytes is { } limit)
+                    await RequireRoomAsync(store, tenant, published, pending.Bytes, limit).ConfigureAwait(false);
                 pending.IsAdmitted = true;
             }
             catch (QuotaExceededException full)

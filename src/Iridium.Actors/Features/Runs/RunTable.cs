@@ -221,6 +221,25 @@ internal sealed class RunTable(SqlDatabase database)
     public static DateTimeOffset? After(DateTimeOffset? end, TimeSpan retention) =>
         DateTimeOffset.MaxValue - end > retention ? end + retention : null;
 
+    /// <summary>Returns whether a program has a waiting run, which an event or a call may end.</summary>
+    public Task<bool> HasWaitingAsync(ProgramId program) =>
+        database.FindAsync<bool>(HasWaiting(program.Tenant, program.Name));
+
+    /// <summary>Returns whether an event is for an instance that has a waiting run.</summary>
+    public Task<bool> HasWaitingAsync(string tenant, StoredEvent published) =>
+        database.ReadAsync(async transaction =>
+        {
+            SqlQuery<Subscriber> subscribers = EventRouter.ReadSubscribers(transaction, TenantTable.IdOf(tenant));
+            await transaction.FlushAsync();
+            IEnumerable<EventRoute> routes = subscribers.Rows.SelectMany(one => one.Route(published, salt: 0));
+            foreach (EventRoute route in routes.Where(route => !route.IsPlain).DistinctBy(route => route.Target))
+            {
+                if (await transaction.FindAsync<bool>(HasWaiting(tenant, route.Target)))
+                    return true;
+            }
+            return false;
+        });
+
     /// <summary>Returns the key of a program's latest open failure that is no send; null if there is none.</summary>
     public Task<long?> FindLatestFailedAsync(long instance) =>
         database.FindAsync<long?>(
@@ -397,6 +416,14 @@ internal sealed class RunTable(SqlDatabase database)
             """
         );
     }
+
+    private static SqlText HasWaiting(string tenant, string program) =>
+        $"""
+            SELECT EXISTS (SELECT 1 FROM iridium_program p {Db.ByName}
+                CROSS JOIN iridium_run r {Db.Index("iridium_run_instance")}
+                WHERE p.tenant = {TenantTable.IdOf(tenant)} AND p.name = {program}
+                    AND r.tenant = p.tenant AND r.instance = p.instance AND {Db.Unindexed("r.status")} = 'waiting')
+            """;
 
     private static void Prune(SqlTransaction transaction, long instance)
     {
