@@ -72,6 +72,14 @@ internal static class RestoreMerge
         [
             .. loop.Tasks.Keys.Where(task => !open.ContainsKey(ProgramRun.KeyOf(loop.Tasks[task]))),
         ];
+        // A task can outlive the call that has created it, whose run had then ended already.
+        if (loop.TasksStarted > 0)
+        {
+            IEnumerable<long> owners = CopyRunner
+                .Open(context, past)
+                .Current.Loop.UnfinishedTasks.Select(ProgramLoop.CallOf);
+            dropped.UnionWith(owners.Where(owner => owner != 0).Except(loop.Tasks.Keys));
+        }
         // A task continues within its step, because repeating the step would repeat its effects. A blocking call is
         // then made again, so it must not be one that had been cancelled.
         if (past.Machine is { IsRunning: true, Step: (int)LoopStep.Run or (int)LoopStep.Adopt } step)
@@ -94,7 +102,7 @@ internal static class RestoreMerge
             else
                 loop.Tasks[task] = open[ProgramRun.KeyOf(loop.Tasks[task])];
         }
-        loop.Dropped.AddRange(dropped.Order());
+        Replace(loop.Dropped, loop.Dropped.Union(dropped.Order()));
         Replace(loop.Operations, loop.Operations.Where(operation => !dropped.Contains(operation.Owner)));
         KeepTimers(past, present, ended);
         return [.. loop.Tasks.Values.Concat(past.Timers.Select(timer => timer.Call)).Select(ProgramRun.KeyOf)];

@@ -211,6 +211,36 @@ public sealed class RunEndTests : EventTest
         await Host.AssertIntactAsync();
     }
 
+    [Theory, InlineData("await until(lambda: opened)"), InlineData("await call(wait)"), InlineData("wait()")]
+    public async Task A_restore_drops_a_task_whose_run_had_ended_before_its_point(string pause)
+    {
+        await StartNodeAsync();
+        ProgramHandle app = await DeployAsync(
+            "app",
+            $"""
+            opened = []
+            def open_up(): opened.append(1)
+            async def remind(): note("began"); {pause}; note("reminded")
+            @on("go", per="subject")
+            async def go(event): asyncio.create_task(remind())
+            """
+        );
+        await PublishAsync("go");
+        await NotesAsync("began");
+        await RunsAsync(RunStatus.Succeeded, 1);
+        await Until(() => Database.Count("iridium_inbox") == 0);
+        long point = Database.Count("iridium_journal");
+        Released.SetResult();
+        await app.Call("open_up");
+        await NotesAsync("reminded");
+
+        await app.RestoreAsync(RestorePoint.AtEntry(point));
+
+        await app.Call("open_up");
+        await Until(app, program => program.Status == ProgramStatus.Idle);
+        Assert.Empty(Notes);
+    }
+
     [Theory]
     [InlineData("await call(wait)")]
     [InlineData("wait()")]
