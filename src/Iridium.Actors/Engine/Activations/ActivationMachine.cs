@@ -71,6 +71,7 @@ internal sealed class ActivationMachine
     private readonly RowRelease _release;
     private Phase _phase = Phase.Starting;
     private bool _isDiscarded;
+    private bool _leavesWhenLive;
 
     /// <param name="record">The program's row under a new epoch.</param>
     public ActivationMachine(Activation activation, ProgramRecord record, ActivationSettings node, IActivationHost host)
@@ -374,6 +375,18 @@ internal sealed class ActivationMachine
             return;
         if ((_phase == Phase.Running || _row.IsClaimed) && _passivator.TryDecline(reason))
             return;
+        // A parked program records its outcomes first, or their functions would run again after the shutdown.
+        if (
+            reason == Passivation.Shutdown
+            && _phase != Phase.Parked
+            && _activation.Parking is not null
+            && !_steps.IsLive
+        )
+        {
+            _leavesWhenLive = true;
+            _passivator.StartDeadline();
+            return;
+        }
         if (_phase == Phase.Parked || !_steps.IsLive)
         {
             Release(failure: null, TimeSpan.Zero);
@@ -455,6 +468,8 @@ internal sealed class ActivationMachine
     {
         if (IsClosed)
             return;
+        if (_phase == Phase.Running && _leavesWhenLive && _steps.IsLive)
+            BeginPassivation(Passivation.Shutdown);
         if (_phase == Phase.Running && _passivator.IsParking && !TryPark())
             return;
         if (_phase == Phase.Parked && (!_work.WaitsForHost || _row.IsChanged))

@@ -136,8 +136,10 @@ internal sealed class Passivator(
     {
         _lastCommit = reason == Passivation.Shutdown ? CommitRule.Shutdown : CommitRule.Passivation;
         host.StopCalls();
-        host.StartTimer(ActivationTimer.Leave, options.Isolation.Deadline);
+        StartDeadline();
     }
+
+    public void StartDeadline() => host.StartTimer(ActivationTimer.Leave, options.Isolation.Deadline);
 
     public void SendLastStep() => steps.Send(LastStep = steps.Next(isLast: true) with { Commit = _lastCommit!.Value });
 
@@ -146,7 +148,7 @@ internal sealed class Passivator(
     {
         if (work.IsCommitting)
         {
-            host.StartTimer(ActivationTimer.Leave, options.Isolation.Deadline);
+            StartDeadline();
             return false;
         }
         Coverage.Reach(RareBranch.PassivationTimedOut);

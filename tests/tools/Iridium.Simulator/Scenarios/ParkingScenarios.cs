@@ -40,6 +40,7 @@ internal static class ParkingScenarios
             Of("parked-pause", PauseAsync, "served in time|a|started a"),
             Of("parked-upgrade", UpgradeAsync, "a|2|started a"),
             Of("parked-abandoned", AbandonedAsync, "2 without a request|next|started abandoned next"),
+            Of("parked-shutdown", ShutdownAsync, "a|started a"),
             Of("parked-end", EndAsync, "a|started a") with
             {
                 Configure = options =>
@@ -149,6 +150,16 @@ internal static class ParkingScenarios
         await stage.Run.SleepAsync(5);
         await stage.TakeWorkerAsync(afterStarts: 1);
         await stage.Run.SleepAsync(20);
+        return [await stage.A.ResultAsync(call)];
+    }
+
+    /// <summary>The node stops gracefully while the result waits for a worker.</summary>
+    private static async Task<string[]> ShutdownAsync(Stage stage)
+    {
+        CallId call = await stage.A.SendAsync("plain", "a", 6);
+        await stage.Run.World.UntilAsync("the function starts", () => stage.Run.Payments.SlowStarts.Count == 1);
+        await Task.WhenAll(stage.TakeWorkerAsync(afterStarts: 1), stage.Run.SleepAsync(6.1));
+        await stage.Run.World.Nodes.Single(node => node.Alias == ScenarioRun.HomeOfPrograms).StopAsync();
         return [await stage.A.ResultAsync(call)];
     }
 
