@@ -28,6 +28,7 @@ internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
     private readonly List<ByteString> _causes = [.. snapshot.EndedBy];
     private EndingState? _state = snapshot.Ending;
     private long? _heldSince;
+    private long? _deadlineBeforeGrace;
 
     public bool HasBegun => _state is not null;
 
@@ -105,7 +106,7 @@ internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
         if (_state.Phase == EndingPhase.Draining)
         {
             _state.Phase = EndingPhase.Cancelling;
-            (_state.Deadline, _state.Requests, _heldSince) = (request.Deadline, 0, null);
+            (_state.Deadline, _state.Requests, _heldSince, _deadlineBeforeGrace) = (request.Deadline, 0, null, null);
         }
         if (!request.Cause.IsEmpty)
             _causes.Add(request.Cause);
@@ -115,7 +116,11 @@ internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
 
     public void NoteTasksCancelled() => _state!.Phase = EndingPhase.CleaningUp;
 
-    public void NoteRequest() => _state?.Requests += 1;
+    public void NoteRequest()
+    {
+        _state?.Requests += 1;
+        _deadlineBeforeGrace = null;
+    }
 
     /// <summary>Notes an attempt's outcome other than the wait for a decision.</summary>
     /// <param name="callTimeout">Milliseconds.</param>
@@ -140,8 +145,31 @@ internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
     /// Gives the phase time after an outage, which would otherwise prevent the <c>finally</c> blocks.
     /// </summary>
     /// <param name="callTimeout">Milliseconds.</param>
-    public void Extend(long callTimeout) =>
+    public void Extend(long callTimeout)
+    {
         _state?.Deadline = Math.Max(_state.Deadline, clock.After(CleanupTime(callTimeout)));
+        _deadlineBeforeGrace = null;
+    }
+
+    /// <summary>Lets a task take a result that has arrived before a pause, although the deadline has passed.</summary>
+    /// <param name="callTimeout">Milliseconds.</param>
+    public void BeginGrace(long callTimeout)
+    {
+        if (Deadline is not { } deadline || deadline > clock.Monotonic)
+            return;
+        Extend(callTimeout);
+        _deadlineBeforeGrace = deadline;
+    }
+
+    /// <summary>
+    /// Takes that time back if the program waits without a new request, or each activation would prolong the phase.
+    /// </summary>
+    public void EndGrace()
+    {
+        if (_deadlineBeforeGrace is { } deadline)
+            _state?.Deadline = deadline;
+        _deadlineBeforeGrace = null;
+    }
 
     public void Undo()
     {
@@ -152,7 +180,7 @@ internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
     public void Confirm() => _state?.IsUndoable = false;
 
     /// <summary>The program starts again.</summary>
-    public void Clear() => _state = null;
+    public void Clear() => (_state, _deadlineBeforeGrace) = (null, null);
 
     public void Save(ProgramSnapshot snapshot)
     {

@@ -48,12 +48,22 @@ internal sealed class ProgramRuntime
 
     private readonly OutputGate _gate;
     private readonly InputLines _input;
+
+    /// <summary>The entry whose snapshot has <see cref="ProgramSnapshot.IsUntried"/>; otherwise -1.</summary>
+    private readonly long _untriedEntry;
     private RuntimeCommit? _inFlight;
+
+    /// <summary>The latest host call that an earlier activation may have made, even if this one is refused.</summary>
+    private long _latestInherited;
+
+    /// <summary>Whether the program still runs on the inputs of an activation that has crashed.</summary>
+    private bool _isCatchingUp;
 
     private ProgramRuntime(ProgramContext context, ProgramSnapshot snapshot, long sequenceNr, long storedOutputEnd)
     {
         Template template = context.Template;
         Context = context;
+        _untriedEntry = snapshot.IsUntried ? sequenceNr : -1;
         _gate = new OutputGate(context.IsDurable);
         Journal = new Journal(_gate, snapshot, sequenceNr);
         Inbox = new Inbox(_gate, Journal, snapshot);
@@ -390,7 +400,8 @@ internal sealed class ProgramRuntime
     /// <param name="skipsCall">
     /// Whether to fail the call that is running or next, or a host call of top-level code, without running it.
     /// </param>
-    public void Activate(DateTimeOffset now, bool skipsCall = false)
+    /// <param name="followsCrash">Whether the previous activation has lost its worker.</param>
+    public void Activate(DateTimeOffset now, bool skipsCall = false, bool followsCrash = false)
     {
         Invariant.Require(!IsRecovering, "A program takes new inputs only after all recorded ones.");
         _gate.RequireCommit();
@@ -404,6 +415,12 @@ internal sealed class ProgramRuntime
             Journal.Tenant = Context.Id.Tenant;
             Execution.Service.RequireSnapshot();
         }
+        bool hasWorkLeft = Journal.SequenceNr > 0 && Execution.CanRun;
+        // The entry tells the next activation that this one may have made the calls.
+        if (Journal.SequenceNr == _untriedEntry)
+            Journal.RequireEntry();
+        else
+            NoteInheritedCalls(continues: hasWorkLeft && (Context.IsFailover || followsCrash));
         bool isSetBack = now < Now.AddSeconds(-1);
         Journal.Advance(now);
         // Each activation would otherwise find the step again, and start the remaining lengths of all timers anew.
@@ -412,6 +429,8 @@ internal sealed class ProgramRuntime
         Inbox.DropResultsBefore((now - Context.Options.ResultRetention).ToUnixTimeMilliseconds());
         if (Context.IsFailover)
             Host.Ending.Extend(Limits.CallTimeout);
+        else if (hasWorkLeft)
+            Host.Ending.BeginGrace(Limits.CallTimeout);
         Host.Ending.IsDeadlineInDoubt = Host.Ending.HasBegun && Host.AwaitsHost;
         if (skipsCall)
             Execution.SkipCall();
@@ -496,6 +515,10 @@ internal sealed class ProgramRuntime
                 throw Journal.Diverged("it waits where it had continued");
             fuel -= RecordFuel;
         }
+        if (IsLive && Host.Ending.HasBegun && !Execution.CanRun)
+            Host.Ending.EndGrace();
+        if (_isCatchingUp)
+            NoteInheritedCalls(continues: Execution.CanRun);
         if (IsLive)
             Host.HoldEnding();
         Output.Flush(Journal.IsLive ? now : Journal.Clock.Now);
@@ -511,6 +534,8 @@ internal sealed class ProgramRuntime
         // A deadline must not be later than any time that the journal knows by more than its delay.
         if (result.Retry is not null || result.DeferredFor is not null || Context.Template.ExpireAfter > 0)
             Journal.RecordTime();
+        if (result.WasRefused && number <= _latestInherited)
+            result = result with { WasRefused = false };
         bool isApplied = true;
         if (number < 0)
             Record(new JournalRecord { DeferredCompleted = number });
@@ -785,6 +810,15 @@ internal sealed class ProgramRuntime
             return false;
         Execution.Complete(freesName: !isFinished);
         return true;
+    }
+
+    /// <remarks>
+    /// A host call needs no commit of its own, so a replay can end before a call that has been sent.
+    /// </remarks>
+    private void NoteInheritedCalls(bool continues)
+    {
+        _latestInherited = Execution.Current is { } current ? Host.LatestNumber(current) : 0;
+        _isCatchingUp = continues;
     }
 
     private void GiveUp(Operation cancelled)

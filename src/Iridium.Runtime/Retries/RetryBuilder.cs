@@ -512,6 +512,7 @@ internal sealed class RetryBuilder(
         ];
         if (endsEarly)
             RetryMerge.PostponeCancelledTimers(state, present);
+        state.IsUntried = NumbersInFlight(present).Count == 0 && !Present.Execution.CanRun;
         RetryMerge.Combine(state, present, sent);
         RecordedStep? blocking = replay.Repeated.Keys.FirstOrDefault(step =>
             replay.IsInFlight(step) && state.Pending?.Cause == Causation.ToBytes(step.Request.Cause)

@@ -315,6 +315,12 @@ public sealed class HttpDurabilityTests : IAsyncLifetime
         ProgramHandle app = await node.DeployAsync("app", Posting.Replace("URL", url.Replace("FLAKY", Flaky)));
         CallId call = await app.SendAsync("post", []);
         await TestNode.Until(app, program => program.OpenFailures == 1);
+        if (isRefused)
+        {
+            // A retry without a fix must not make the request count as sent.
+            await app.RetryAsync();
+            await TestNode.Until(app, program => program.OpenFailures == 1);
+        }
         _server.Statuses.Clear();
         Expect(200);
         await node.DeployAsync("app", Posting.Replace("URL", $"{Flaky}&fixed"));

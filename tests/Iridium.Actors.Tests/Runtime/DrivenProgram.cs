@@ -136,9 +136,10 @@ internal sealed class DrivenProgram
 
     /// <summary>Replaces the runtime with one that is recovered from the journal.</summary>
     /// <param name="skipsCall">Whether the call that is running then fails, as when an operator skips it.</param>
-    public void Restart(bool skipsCall = false)
+    /// <param name="isFailover">Whether its node has crashed.</param>
+    public void Restart(bool skipsCall = false, bool isFailover = false)
     {
-        Runtime = Journal.Recover(Context);
+        Runtime = Journal.Recover(Context with { IsFailover = isFailover });
         IsDown = false;
         _skipsCall = skipsCall;
         _inputs.Clear();

@@ -1,3 +1,5 @@
+using Iridium.Palladium;
+
 namespace Iridium.Actors.Tests.Runtime;
 
 /// <summary>An end waits for host calls, and still comes.</summary>
@@ -60,6 +62,51 @@ public sealed class EndingTests
         Reactivate(app, TimeSpan.FromHours(1), times: 20);
 
         Assert.IsType<Returned>(call.Response);
+    }
+
+    [Theory, InlineData("await call(host.charge, 'last')"), InlineData("host.charge('last')")]
+    public void A_cancelled_task_gets_a_result_that_has_arrived_during_a_pause(string body)
+    {
+        DrivenProgram app = Add(
+            $"""
+            async def go():
+                end(me())
+                try: await asyncio.sleep(3600)
+                except asyncio.CancelledError: return {body}
+            """
+        );
+        int charges = 0;
+        app.Host.Functions = new HostFunctions().Add("charge", (string what) => ++charges);
+        DrivenRequest call = _driver.Call("app", "go");
+        _driver.Run(until: () => charges > 0);
+        app.Journal.Write(app.Runtime.TakeCommit(withSnapshot: false));
+
+        _driver.Wait(TimeSpan.FromMinutes(1));
+        app.Restart();
+        _driver.Run();
+
+        Assert.IsType<Returned>(call.Response);
+        Assert.Equal(1, charges);
+    }
+
+    [Fact]
+    public void Activations_do_not_prolong_the_wait_of_an_end_for_a_task_that_swallows_its_cancellation()
+    {
+        DrivenProgram app = Add(
+            """
+            async def go():
+                end(me())
+                try: await asyncio.sleep(3600)
+                except asyncio.CancelledError:
+                    await call(host.charge, "last")
+                    await asyncio.sleep(3600)
+            """
+        );
+        _driver.Call("app", "go");
+
+        Reactivate(app, TimeSpan.FromMinutes(1), times: 2);
+
+        Assert.True(app.Runtime.Execution.HasEnded);
     }
 
     private DrivenProgram Add(string source) => _driver.Add("app", Prelude + source);

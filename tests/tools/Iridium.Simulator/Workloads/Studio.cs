@@ -207,12 +207,9 @@ internal sealed class Studio(Simulation world, Clients clients, string name) : O
         }
     }
 
-    private async Task RetryAsync(RunVersion failed)
-    {
-        Exception? refusal = await TryAsync($"retries {failed}", node => HandleOf(node, failed.Program).RetryAsync());
-        if (refusal is RetryRejectedException { Reason: RetryRejection.ArgumentsChanged })
-            World.Log.Fail(Name, $"A request that was never sent can change, but: {refusal.Message}");
-    }
+    /// <remarks>A corrected request can be rejected, because its refusal may have followed a recovery.</remarks>
+    private Task RetryAsync(RunVersion failed) =>
+        TryAsync($"retries {failed}", node => HandleOf(node, failed.Program).RetryAsync());
 
     private Task DismissAsync(RunVersion failed) =>
         TryAsync($"dismisses {failed}", node => HandleOf(node, failed.Program).DismissFailuresAsync());
