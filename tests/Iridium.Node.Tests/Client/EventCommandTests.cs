@@ -38,7 +38,7 @@ public sealed class EventCommandTests(DaemonTenant daemon) : IClassFixture<Daemo
         Assert.Contains("reserved", (await daemon.RunAsync("publish", "webhook.a")).Failed());
         Assert.Equal("Discarded 1 event.", await RunAsync("events", "discard", "--program", "rules/s", "--yes"));
         Assert.Equal("", await RunAsync("events", "--waiting", "--deployment", "rules"));
-        Assert.Matches("rules/s +note +3 +cancelled +It was discarded", await RunAsync("runs", "--event", "3"));
+        Assert.Matches("rules/s +note +3 +cancelled +- +It was discarded", await RunAsync("runs", "--event", "3"));
         Assert.Contains("1 event", await RunAsync("redeliver", "rules", "--since", "1h", "--dry-run"));
         Assert.Equal("Queued 1 event.", await RunAsync("redeliver", "rules", "--subject", "s", "--yes"));
         Assert.Equal("rules is paused. It has 1 unfinished run.", await RunAsync("deployments", "pause", "rules"));
