@@ -35,10 +35,10 @@ internal sealed class WakeWorkload(Simulation world, Clients clients) : Workload
             else: way = how
         """;
 
-    /// <summary>The store can be slow, and a node can have room for only five programs.</summary>
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(6);
-
     private readonly List<Family> _families = [];
+
+    /// <summary>The store can be slow, and a node can have room for only five programs, or one worker.</summary>
+    private TimeSpan Deadline => TimeSpan.FromSeconds(6) * World.Settings.Slowdown;
 
     private enum Way
     {
