@@ -140,6 +140,8 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
         foreach (PendingCommit commit in commits.Where(commit => commit.Outcome == CommitOutcome.Committed))
         {
             database.Storage.Add(commit.Tenant, commit.StoredBytes, commit.HistoryBytes);
+            if (commit.FailureBytes is > 0 and var kept)
+                database.Storage[commit.Tenant].AddGrowth(commit.Instance, kept);
             commit.Commit.HasWokenNotices = commit.WokenNotices?.Count > 0;
             commit.Commit.FailuresAfter = commit.Failures?.Rows[0];
             if (commit.Origin is { } origin)

@@ -56,6 +56,10 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
     /// <summary>About how much it writes.</summary>
     public long Bytes { get; }
 
+    /// <summary>The size of its failed runs, which stay until someone repairs or dismisses them.</summary>
+    public long FailureBytes =>
+        Commit.Runs.Where(run => run.Status == RunStatus.Failed).Sum(run => RowBytes + (run.Call?.Length ?? 0));
+
     /// <summary>The part of <see cref="Bytes"/> that does not count toward its tenant's limit.</summary>
     public long HistoryBytes { get; }
 

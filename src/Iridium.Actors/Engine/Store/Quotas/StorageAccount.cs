@@ -168,6 +168,17 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, Semaph
         }
     }
 
+    /// <summary>Counts bytes toward <see cref="IsOvergrown"/> that a program keeps outside its state.</summary>
+    /// <remarks>Above the ceiling, each send to a new name fails, and its run keeps the arguments.</remarks>
+    public void AddGrowth(long instance, long bytes)
+    {
+        lock (_gate)
+        {
+            if (_sizes?.ContainsKey(instance) == true)
+                _sizes[instance] -= bytes;
+        }
+    }
+
     public void Add(long storedBytes, long historyBytes)
     {
         bool mustWatch;
