@@ -165,7 +165,9 @@ public sealed class QuotaTests : EventTest
         );
         await LimitAsync(await StoredAsync() + 50_000);
         await app.SendAsync("go", []);
-        await Until(app, described => described.LastFailure?.Message.Contains("MaxStoredBytes") == true);
+        // A description can show the last failure before its commit, and a retry needs the stored run.
+        await Until(app, described => described.OpenFailures > 0);
+        Assert.Contains("MaxStoredBytes", (await app.DescribeAsync())!.LastFailure!.Message);
 
         await LimitAsync(null);
         await app.RetryAsync();

@@ -29,7 +29,8 @@ public sealed class FleetBrowserTests(DashboardHost host) : IClassFixture<Dashbo
 
         await tab.FollowAsync("nav a", "Usage");
         await tab.ShowsAsync("td", $"{DateTime.UtcNow:yyyy}");
-        await tab.ShowsAsync("li", "26 of");
+        await tab.ShowsAsync("td", "ledger");
+        await tab.ShowsAsync("li", "26, no limit");
         await tab.ReviewAsync("fleet-usage");
         await tab.Page.GoToAsync($"{host.Address}tokens/?tenant=shpo");
         await tab.ShowsAsync("h1", "There is no tenant shpo");
