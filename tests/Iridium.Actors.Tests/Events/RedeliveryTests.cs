@@ -176,7 +176,7 @@ public sealed class RedeliveryTests : EventTest
         await PublishAllAsync("x");
         await RunsAsync(RunStatus.Failed, 1);
         await DeployAsync("app", source.Replace("1 // 0", "1"));
-        var again = new RedeliveryOptions { Event = (await Client.ListEventsAsync().FirstAsync()).Id, Again = true };
+        var again = new RedeliveryOptions { Subject = "a", Again = true };
 
         Assert.Equal(0, await RedeliverAsync(All));
         Assert.Equal(1, await RedeliverAsync(again));
@@ -184,6 +184,65 @@ public sealed class RedeliveryTests : EventTest
         await NotesAsync("set", "x!1");
         await RunsAsync(RunStatus.Succeeded, 2);
         Assert.Equal(3, await Client.ListRunsAsync(new() { Subject = "a" }).CountAsync());
+    }
+
+    [Fact]
+    public async Task An_event_that_is_selected_by_its_id_is_repeated_although_its_send_has_failed()
+    {
+        await DeployAsync("app", Handler("copy", PerSubject, "note('ran'); send(instance('other').take)"));
+        await PublishAllAsync("x");
+        await RunsAsync(RunStatus.Failed, 1);
+        await RunsAsync(RunStatus.Succeeded, 1);
+        var again = new RedeliveryOptions { Event = (await Client.ListEventsAsync().FirstAsync()).Id, Again = true };
+
+        Assert.Equal(2, await RedeliverAsync(again));
+
+        await NotesAsync("ran", "ran");
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task An_erasure_removes_the_failed_sends_to_its_subject(bool isQueued)
+    {
+        await DeployAsync("crm", Handler("copy", PerSubject) + "def take(text): note(text)");
+        await DeployAsync("app", "def go(key): send(instance('crm', key).take, key)");
+        await Tenant.SetGrantsAsync(new Grants { CallPrograms = false });
+        await Client.GetProgram("app").SendAsync("go", ["ada"]);
+        await Client.GetProgram("app").SendAsync("go", ["bob"]);
+        await Until(async () => (await FailedSendsAsync()).Length == 2);
+        await Tenant.SetGrantsAsync(new Grants());
+        DeploymentHandle crm = Client.GetDeploymentHandle("crm");
+        await crm.SetStateAsync(DeploymentState.Paused);
+        if (isQueued)
+            Assert.Equal(2, await RedeliverAsync(All with { Again = true }));
+
+        await Client.EraseSubjectAsync("ada");
+
+        Assert.DoesNotContain(await Client.ListRunsAsync(new()).ToArrayAsync(), run => run.Target == "crm/ada");
+        Assert.Equal(isQueued ? 0 : 1, await RedeliverAsync(All with { Again = true }));
+        await crm.SetStateAsync(DeploymentState.Active);
+        await NotesAsync("bob");
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_redelivered_call_goes_to_the_successor_of_a_failed_instance(bool failsAgain)
+    {
+        await ForceAsync("wait()\n1 / 0\ndef take(name): pass");
+        await DeployAsync("shop", Handler("copy", "", "send(instance('app', 'k').take, event.data)"));
+        await PublishAllAsync("x");
+        await RunsAsync(RunStatus.Waiting, 1);
+        Released.SetResult();
+        await RunsAsync(RunStatus.Failed, 1);
+        if (failsAgain)
+        {
+            await ForceAsync("1 / 0\ndef take(name): pass");
+            Assert.Equal(1, await RedeliverAsync(All with { Again = true }));
+            await RunsAsync(RunStatus.Failed, 1);
+        }
+        await DeployAsync("app", "def take(name): note(name)");
+
+        Assert.Equal(1, await RedeliverAsync(All with { Again = true }));
+
+        await NotesAsync("x");
     }
 
     [Fact]

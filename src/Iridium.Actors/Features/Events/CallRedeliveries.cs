@@ -15,7 +15,7 @@ internal sealed class CallRedeliveries(SqlDatabase database, TimeSpan retention)
 {
     private sealed record FailedCall(long Number, long Instance);
 
-    private sealed record QueuedCall(long Number, long Instance, long Key, byte[] Cause);
+    private sealed record QueuedCall(long Number, long? Instance, long Key, byte[] Cause);
 
     /// <summary>Selects the failed runs <c>r</c> of timers and sends that a redelivery starts anew.</summary>
     public static SqlText FailedIn(RedeliveryScope scope)
@@ -42,6 +42,29 @@ internal sealed class CallRedeliveries(SqlDatabase database, TimeSpan retention)
                     AND {Db.Unindexed("status")} = 'queued')
             """
         );
+
+    /// <summary>Keeps the queued calls of a program that is being replaced, so that its successor gets them.</summary>
+    /// <remarks>One of them may be the request that replaces it. Meanwhile, such a run has no instance.</remarks>
+    public static void KeepForSuccessor(SqlTransaction transaction, LockedProgram program) =>
+        transaction.Add(
+            $"""
+            UPDATE iridium_run {Db.Index("iridium_run_instance")} SET instance = NULL
+            WHERE tenant = {Db.Hidden(program.Tenant)} AND instance = {program.Instance} AND instance IS NOT NULL
+                AND {Db.Unindexed("status")} = 'queued' AND call IS NOT NULL AND target IS NULL
+            """
+        );
+
+    /// <summary>Removes the queued calls to a name, with their runs.</summary>
+    public static async ValueTask DeleteQueuedAsync(SqlTransaction transaction, long tenant, string target)
+    {
+        List<long> runs = await transaction.QueryAsync<long>(
+            $"""
+            DELETE FROM iridium_inbox {Db.Index("iridium_inbox_target")}
+            WHERE tenant = {tenant} AND target = {target} AND kind = 'call' RETURNING run
+            """
+        );
+        transaction.Add($"DELETE FROM iridium_run WHERE tenant = {Db.Hidden(tenant)} AND number IN {runs.ToArray()}");
+    }
 
     /// <summary>Queues a job's next calls.</summary>
     /// <returns>How many it has found; 0 if none is left.</returns>
@@ -79,31 +102,41 @@ internal sealed class CallRedeliveries(SqlDatabase database, TimeSpan retention)
             SqlText tenant = TenantTable.IdOf(row.Target.Tenant);
             QueuedCall? run = await transaction.FindAsync<QueuedCall>(
                 $"""
-                SELECT number, instance, key, cause FROM iridium_run WHERE tenant = {tenant} AND program = {row.Sender}
+                SELECT number, COALESCE(instance, (SELECT p.instance FROM iridium_program p {Db.ByName}
+                    WHERE p.tenant = {tenant} AND p.name = {row.Sender})) AS instance, key, cause
+                FROM iridium_run WHERE tenant = {tenant} AND program = {row.Sender}
                     AND key = {ProgramRun.KeyOf(row.Key)} AND retry = 0 AND {Db.Unindexed("status")} = 'queued'
                 """
             );
             // A commit also locks the program before its row in the inbox.
-            List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, run is null ? [] : [run.Instance]);
+            long[] owners = run?.Instance is { } owner ? [owner] : [];
+            List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, owners);
             SqlText deletion = $"DELETE FROM iridium_inbox WHERE tenant = {tenant} AND key = {row.Key}";
-            if (await transaction.ExecuteAsync(deletion) == 0 || locked is not [{ Record: var program }])
+            if (await transaction.ExecuteAsync(deletion) == 0 || run is null)
                 return false;
+            if (locked is not [{ Record: var program }])
+            {
+                // Its program was replaced, and has no successor.
+                transaction.Add($"DELETE FROM iridium_run WHERE tenant = {tenant} AND number = {run.Number}");
+                return false;
+            }
             DateTimeOffset now = database.Environment.Time.GetUtcNow();
             string outcome = refusal is null ? "" : RunLog.OutcomeOfSend(refusal);
             transaction.Add(
                 $"""
                 UPDATE iridium_run SET status = {(refusal is null ? RunStatus.Succeeded : RunStatus.Failed)},
                     ended_at = {now}, outcome = {outcome:encoded}, call = CASE WHEN {refusal is not null} THEN call END,
-                    expires_at = CASE WHEN event IS NULL THEN {RunTable.After(now, retention)} END
-                WHERE tenant = {tenant} AND number = {run!.Number}
+                    expires_at = CASE WHEN event IS NULL THEN {RunTable.After(now, retention)} END,
+                    instance = {program.Instance}
+                WHERE tenant = {tenant} AND number = {run.Number}
                 """
             );
             if (refusal is null)
                 return true;
             ProgramFailure failure = RunLog.FailureOfSend(RunCause.Parser.ParseFrom(run.Cause).Function, outcome, now);
             var occurrence = FailureOccurrence.Of(failure, program.Origin.Version, now);
-            FailureInbox.Append(transaction, run.Instance, occurrence with { Open = new OpenFailure(run.Key, 0) });
-            RunRepairs.MarkFailing(transaction, $"instance = {run.Instance}");
+            FailureInbox.Append(transaction, program.Instance, occurrence with { Open = new OpenFailure(run.Key, 0) });
+            RunRepairs.MarkFailing(transaction, $"instance = {program.Instance}");
             return true;
         });
 

@@ -85,7 +85,9 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
         SqlText page = $"SELECT e.number {logged} {EventQueries.InOrder} LIMIT {PageSize}";
         long[] events = [.. await transaction.QueryAsync<long>(page)];
         Found expected = await FindInstancesAsync(transaction, events);
-        List<LockedProgram> programs = await Deletions.LockAsync(transaction, expected.Instances);
+        List<long> senders = await FindSendersAsync(transaction, expected.Targets);
+        List<LockedProgram> locked = await Deletions.LockAsync(transaction, expected.Instances.Union(senders));
+        List<LockedProgram> programs = locked.FindAll(program => expected.Instances.Contains(program.Instance));
         if (await TenantTable.LockRowAsync(transaction, tenant) is not { } id)
             return (0, false);
         await PauseTable.RequireNoTransferAsync(transaction, tenant);
@@ -110,6 +112,16 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
             Revisions.Advance(transaction, tenant);
         if (!expected.IsComplete || current.Instances.Except(expected.Instances).Any())
             return (0, true);
+        foreach (string target in current.Targets)
+            await CallRedeliveries.DeleteQueuedAsync(transaction, id, target);
+        if ((await FindSendersAsync(transaction, current.Targets)).Except(senders).Any())
+            return (0, true);
+        // A redelivery of another program's send would otherwise create the instance again, with the erased arguments.
+        transaction.Add(
+            $"DELETE {SendsTo(current.Targets)} AND status IN ('failed', 'retried', 'dismissed', 'cancelled')"
+        );
+        foreach (LockedProgram sender in locked.ExceptBy(expected.Instances, program => program.Instance))
+            RunRepairs.Release(transaction, sender.Record);
         RunTable.DeleteOfEvents(transaction, id, events);
         transaction.Add(
             $"UPDATE iridium_event SET {EventLog.KeepOnlyId} WHERE tenant = {Db.Hidden(id)} AND number IN {events}"
@@ -133,6 +145,22 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
         }
         return false;
     }
+
+    /// <summary>Returns the programs that have a failed send to one of some names.</summary>
+    private ValueTask<List<long>> FindSendersAsync(SqlTransaction transaction, string[] targets) =>
+        transaction.QueryAsync<long>(
+            $"SELECT DISTINCT instance {SendsTo(targets)} AND status = 'failed' AND +instance IS NOT NULL"
+        );
+
+    private SqlText SendsTo(string[] targets) =>
+        $"""
+            FROM iridium_run {Db.Index("iridium_run_status")}
+            WHERE tenant = {_tenant} AND status <> 'succeeded' AND target IN ({ListOf(targets)})
+            """;
+
+    /// <remarks>SQL has no empty list, and no program has an empty name.</remarks>
+    private static SqlText ListOf(string[] names) =>
+        SqlText.Join(", ", names.DefaultIfEmpty("").Select(SqlText (name) => $"{name}"));
 
     private SqlText KeysOf(string target) => $"SELECT n.key {InboxTable.EventsOf(_tenant, target)}";
 

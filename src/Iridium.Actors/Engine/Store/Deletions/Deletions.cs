@@ -224,6 +224,8 @@ internal sealed class Deletions(SqlDatabase database)
         long[] instances = [.. programs.Select(program => program.Instance)];
         foreach (LockedProgram program in programs)
             EndWatches(transaction, program);
+        if (isReplacement)
+            programs.ForEach(program => CallRedeliveries.KeepForSuccessor(transaction, program));
         foreach (long tenant in programs.Select(program => program.Tenant).Distinct())
             RunTable.Detach(transaction, tenant, instances);
 
