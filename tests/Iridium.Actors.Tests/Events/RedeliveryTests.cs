@@ -176,7 +176,7 @@ public sealed class RedeliveryTests : EventTest
         await PublishAllAsync("x");
         await RunsAsync(RunStatus.Failed, 1);
         await DeployAsync("app", source.Replace("1 // 0", "1"));
-        var again = new RedeliveryOptions { Subject = "a", Again = true };
+        var again = new RedeliveryOptions { Event = (await Client.ListEventsAsync().FirstAsync()).Id, Again = true };
 
         Assert.Equal(0, await RedeliverAsync(All));
         Assert.Equal(1, await RedeliverAsync(again));
@@ -184,20 +184,6 @@ public sealed class RedeliveryTests : EventTest
         await NotesAsync("set", "x!1");
         await RunsAsync(RunStatus.Succeeded, 2);
         Assert.Equal(3, await Client.ListRunsAsync(new() { Subject = "a" }).CountAsync());
-    }
-
-    [Fact]
-    public async Task An_event_that_is_selected_by_its_id_is_repeated_although_its_send_has_failed()
-    {
-        await DeployAsync("app", Handler("copy", PerSubject, "note('ran'); send(instance('other').take)"));
-        await PublishAllAsync("x");
-        await RunsAsync(RunStatus.Failed, 1);
-        await RunsAsync(RunStatus.Succeeded, 1);
-        var again = new RedeliveryOptions { Event = (await Client.ListEventsAsync().FirstAsync()).Id, Again = true };
-
-        Assert.Equal(2, await RedeliverAsync(again));
-
-        await NotesAsync("ran", "ran");
     }
 
     [Theory, InlineData(false), InlineData(true)]

@@ -31,9 +31,10 @@ internal static class RedeliveryRules
             return scope.Run is null ? [.. wanted.Select(route => new Redelivery(route, Replaced: null))] : [];
         // A run that has succeeded keeps that status when it is repeated.
         runs = Array.FindAll(runs, run => run.Status != RunStatus.Succeeded || !WasRepeated(run));
-        // While one of its handlers needs a repair, or is being repaired, the others do not repeat their effects.
+        // While one of its runs needs a repair, or is being repaired, the others do not repeat their effects.
         bool repeatsAll =
-            scope is { Event: not null, Run: null } && runs.All(run => IsDone(run) && run.Number <= scope.LastRun);
+            scope is { Event: not null, Run: null, Calls: 0 }
+            && runs.All(run => IsDone(run) && run.Number <= scope.LastRun);
         HashSet<string> served = [.. runs.Where(run => !IsOpen(run)).Select(run => run.Handler)];
         // If a handler that has had the event is gone, any other name can be that handler, as after a rollback.
         bool mayRepeat = !served.All(IsWanted);
