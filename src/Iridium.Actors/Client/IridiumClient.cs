@@ -677,9 +677,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         {
             if (await store.FindProgramAsync(new ProgramId(tenant, id.Program)).ConfigureAwait(false) is not { } record)
                 return null;
-            StoredResult? stored = await store
-                .Results.FindAsync(record.Instance, id.Key, node.Clock.Now)
-                .ConfigureAwait(false);
+            StoredResult? stored = await store.Results.FindAsync(record, id.Key, node.Clock.Now).ConfigureAwait(false);
             return stored is null ? null : CallResult.Parser.ParseFrom(stored.Data.Span).ToResponse();
         }
     }

@@ -166,7 +166,7 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
             : new ProgramExit(ProgramStatus.Terminated, 0, last?.Fuel ?? 0, run);
     }
 
-    private static IAsyncEnumerable<OutputChunk> OutputOf(
+    private IAsyncEnumerable<OutputChunk> OutputOf(
         NodeServices node,
         Updates updates,
         long offset,
@@ -179,7 +179,7 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
             : recent;
     }
 
-    private static async IAsyncEnumerable<OutputChunk> ReadStoredAsync(
+    private async IAsyncEnumerable<OutputChunk> ReadStoredAsync(
         NodeServices node,
         long instance,
         long offset,
@@ -195,7 +195,7 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
             try
             {
                 page = await store
-                    .Output.ReadAsync(instance, offset, StorePage)
+                    .Output.ReadAsync(id.Tenant, instance, offset, StorePage)
                     .WaitAsync(cancellationToken)
                     .ConfigureAwait(false);
             }

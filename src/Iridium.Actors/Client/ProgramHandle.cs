@@ -312,13 +312,13 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             return await context
                 .Audit.RecordAsync(id.Tenant, $"delete {id}", store.PackedInstances.DeleteAsync(id))
                 .ConfigureAwait(false);
-        var deleting = store.Deletions.DeleteProgramAsync(record.Instance);
+        var deleting = store.Deletions.DeleteProgramAsync(record);
         if (await context.Audit.RecordAsync(id.Tenant, $"delete {id}", deleting).ConfigureAwait(false) is null)
             return EventNames.IsOwnName(id.Name) && await store.PackedInstances.DeleteAsync(id).ConfigureAwait(false);
         await context
             .EvictAsync(id.Tenant, new Evict(id.Name, record.Instance), cancellationToken)
             .ConfigureAwait(false);
-        if (await store.Deletions.PurgeProgramAsync(record.Instance).WaitAsync(cancellationToken).ConfigureAwait(false))
+        if (await store.Deletions.PurgeProgramAsync(record).WaitAsync(cancellationToken).ConfigureAwait(false))
             await context.EvictAsync(id.Tenant, new EvictDeleted(), cancellationToken).ConfigureAwait(false);
         return true;
     }
@@ -359,7 +359,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             throw new ProgramRejectedException(
                 $"The program '{id}' has ended, so its status is final. Delete it if you no longer need it."
             );
-        long dismissed = await store.DismissAsync(record.Instance).WaitAsync(cancellationToken).ConfigureAwait(false);
+        long dismissed = await store.DismissAsync(record).WaitAsync(cancellationToken).ConfigureAwait(false);
         node.Inbox.NudgeNotices(id.Tenant);
         return dismissed;
     }
@@ -398,7 +398,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             throw new NodeUnavailableException(
                 $"Node {node} needs {Compatibility.Describe(template.OldestLevel)}, for '{id}'."
             );
-        await store.SetPreferredNodeAsync(record.Instance, node).WaitAsync(cancellationToken).ConfigureAwait(false);
+        await store.SetPreferredNodeAsync(record, node).WaitAsync(cancellationToken).ConfigureAwait(false);
         await context.RequestAsync<IResponse>(id, new MoveTo(node), cancellationToken).ConfigureAwait(false);
     }
 

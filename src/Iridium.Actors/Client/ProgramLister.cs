@@ -65,7 +65,7 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
     {
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         (List<StatusCount> statuses, List<LineCount> lines) = await store
-            .Database.ReadAsync(transaction => CatalogSummary.ReadAsync(transaction, tenant, query))
+            .Database.ReadAsync(tenant, transaction => CatalogSummary.ReadAsync(transaction, tenant, query))
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
         await foreach (ListedProgram active in ReadActiveAsync(query, cancellationToken).ConfigureAwait(false))
@@ -169,7 +169,7 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
     }
 
     /// <summary>Adds the rate limits for which programs wait to their details.</summary>
-    private static async Task NoteRateLimitsAsync(
+    private async Task NoteRateLimitsAsync(
         IReadOnlyList<ProgramRecord> records,
         ProgramDescription[] descriptions,
         StoreSession session,
@@ -178,7 +178,7 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
     {
         long[] instances = [.. records.Select(record => record.Instance)];
         IReadOnlyList<(long Instance, string Limit)> awaited = await session
-            .ReadAsync(store => store.RateLimits.ListAwaitedAsync(instances), cancellationToken)
+            .ReadAsync(store => store.RateLimits.ListAwaitedAsync(tenant, instances), cancellationToken)
             .ConfigureAwait(false);
         foreach ((long instance, string limit) in awaited)
         {

@@ -48,7 +48,7 @@ internal static class WarmUp
         var template = new Template { Image = Template.HashOf([]) };
         // No such program or deployment exists, so the commit is fenced and the call is not found.
         ProgramRecord record = Activation.NewRecord(Id, template, template.Image, null, node.Clock);
-        await store.History.LoadAsync(record.Instance).ConfigureAwait(false);
+        await store.History.LoadAsync(record).ConfigureAwait(false);
         await store
             .CommitAsync(
                 new ProgramCommit(record, CommitKind.Append) { Entry = new StoredEntry(1, node.Clock.Now, new byte[1]) }

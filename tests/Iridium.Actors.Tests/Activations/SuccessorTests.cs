@@ -300,7 +300,7 @@ public sealed class SuccessorTests : IAsyncLifetime
         CallId run = await RunAsync();
         ProgramRecord parent = (await _other.FindProgramAsync(ProgramId.Parse(Tenant, "parent")))!;
         _store.PauseDeployment(Tenant, "parent");
-        await _other.Pauses.FenceAsync([parent], _time.GetUtcNow());
+        await _other.Pauses.FenceAsync(parent.Id.Tenant, [parent], _time.GetUtcNow());
         _faults.Before = FaultyStore.Pass;
         await RemoveChildAsync(removal);
         IridiumClient moved = _node.Client.ForTenant("globex");
@@ -408,9 +408,7 @@ public sealed class SuccessorTests : IAsyncLifetime
     }
 
     private async Task DeleteUnannouncedAsync(string name) =>
-        await _other.Deletions.DeleteProgramAsync(
-            (await _other.FindProgramAsync(ProgramId.Parse(Tenant, name)))!.Instance
-        );
+        await _other.Deletions.DeleteProgramAsync((await _other.FindProgramAsync(ProgramId.Parse(Tenant, name)))!);
 
     /// <summary>Deletes a program as soon as its first commit has succeeded, and loses that commit's reply.</summary>
     private void DeleteAfterCreation(string name) =>

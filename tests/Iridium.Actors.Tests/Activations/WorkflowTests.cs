@@ -225,7 +225,7 @@ public sealed class WorkflowTests : IDisposable
     private static async Task<int> CountResultsAsync(TestNode node, ProgramHandle program)
     {
         ProgramStore store = node.Services.Session.Store!;
-        StoredHistory history = await store.History.LoadAllAsync((await store.FindProgramAsync(program.Id))!.Instance);
+        StoredHistory history = await store.History.LoadAllAsync((await store.FindProgramAsync(program.Id))!);
         return history
             .Entries.SelectMany(entry => JournalEntry.Parser.ParseFrom(entry.Data.Span).Records)
             .Count(recorded => recorded.OperationCompleted is not null);

@@ -96,7 +96,7 @@ public sealed class BacktestPropertyTests
         List<string> counts = [$"{app.Effects.Count} effects"];
         foreach (string table in "program journal output event run inbox pending deployment blob".Split(' '))
             counts.Add(
-                $"{await store.Database.FindAsync<long>(SqlText.Raw($"SELECT COUNT(*) FROM iridium_{table}"))} {table}"
+                $"{await store.Database.FindAsync<long>(ProgramId.DefaultTenant, SqlText.Raw($"SELECT COUNT(*) FROM iridium_{table}"))} {table}"
             );
         return string.Join(", ", counts);
     }

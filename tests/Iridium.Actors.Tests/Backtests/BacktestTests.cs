@@ -453,7 +453,9 @@ public sealed class BacktestTests : IAsyncLifetime
         await _app.DeployAsync(Script);
         (_, ProgramStore store) = await _app.Services.GetRequiredService<ClientContext>().GetStoreAsync(default);
         _app.IsPaid = _ =>
-            store.Database.DeleteAsync($"DELETE FROM iridium_event WHERE type = {"issued"}").Wait(TestNode.Patience);
+            store
+                .Database.DeleteAsync(ProgramId.DefaultTenant, $"DELETE FROM iridium_event WHERE type = {"issued"}")
+                .Wait(TestNode.Patience);
 
         Backtest backtest = await _app.BacktestAsync(Script.Replace("clear", "pop"));
 

@@ -250,7 +250,7 @@ public sealed class EventTests : EventTest
 
         Assert.False(await store.Inbox.PostponeAsync(stale, postponement));
 
-        Task WakeAsync() => store.Database.WriteAsync("test", transaction =>
+        Task WakeAsync() => store.Database.WriteAsync(ProgramId.DefaultTenant, "test", transaction =>
             {
                 InboxTable.Wake(transaction, id);
                 return ValueTask.FromResult(true);

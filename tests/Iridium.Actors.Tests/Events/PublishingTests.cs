@@ -68,7 +68,7 @@ public sealed class PublishingTests : EventTest
         Assert.Empty((await Client.PublishAsync(EventOf("go", "1"))).Deployments);
         await DeployAsync("app", "@on('go')\ndef go(event): pass");
         if (hasLeftLog)
-            await Store.Database.WriteAsync("tenant", write =>
+            await Store.Database.WriteAsync(ProgramId.DefaultTenant, "tenant", write =>
                 ValueTask.FromResult(
                     Enumerable.Range(0, Revisions.MaxLogged).Select(_ => Revisions.Advance(write, "other")).ToArray()
                 )

@@ -150,7 +150,7 @@ public sealed class HealthEventTests : EventTest
         await NotesAsync("app iridium.deployment.failing KeyError");
         // One event has been handled, and the other one waits.
         await Host.Tenants.SuspendAsync(Client.Tenant);
-        await Store.DismissAsync((await Store.FindProgramAsync(failed.Id))!.Instance);
+        await Store.DismissAsync((await Store.FindProgramAsync(failed.Id))!);
         await SweepAsync();
         using var archive = new MemoryStream();
         await Client.ExportAsync(archive);
@@ -237,7 +237,11 @@ public sealed class HealthEventTests : EventTest
             SELECT id, 'old-' || n, 'health', 'app', 'queued' FROM iridium_tenant, counted ORDER BY n
             """
         );
-        await Store.Database.ExecuteAsync("test", $"UPDATE iridium_inbox SET {InboxTable.MakeDue} WHERE key = 'old-1'");
+        await Store.Database.ExecuteAsync(
+            ProgramId.DefaultTenant,
+            "test",
+            $"UPDATE iridium_inbox SET {InboxTable.MakeDue} WHERE key = 'old-1'"
+        );
 
         await FailAsync("a", "first");
         await SweepAsync();
@@ -265,7 +269,13 @@ public sealed class HealthEventTests : EventTest
     /// <returns>The last word of each type in the tenant's log.</returns>
     private async Task<string> SweepAsync(string tenant = ProgramId.DefaultTenant)
     {
-        while (await Store.Database.FindAsync(Store.Health.Sweepable(Host.Services.Clock.Now), _ => true))
+        while (
+            await Store.Database.FindAsync(
+                ProgramId.DefaultTenant,
+                Store.Health.Sweepable(Host.Services.Clock.Now),
+                _ => true
+            )
+        )
             await Store.Health.SweepAsync(Host.Services.Clock.Now);
         List<LoggedEvent> log = await Client.ForTenant(tenant).ListEventsAsync().ToListAsync();
         return string.Join(' ', log.Select(one => one.Type.Split('.')[^1]));

@@ -37,7 +37,7 @@ public sealed class HealthNoticeTests : StoreTest
 
     /// <returns>How many events were dropped.</returns>
     private Task<long> AddAsync(string tenant, string subject, string id) =>
-        Store.Database.WriteAsync<long>("health", async transaction =>
+        Store.Database.WriteAsync<long>(ProgramId.DefaultTenant, "health", async transaction =>
         {
             StoredEvent published = HealthEvents.Recovered(subject, depth: 0);
             published.Id = id;

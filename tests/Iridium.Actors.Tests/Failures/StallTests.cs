@@ -122,7 +122,9 @@ public sealed class StallTests : EventTest
         NodeServices node = Client.Context.Node.Current!;
         var store = node.Session.Store!;
         await node.Schedules.PublishDueAsync(store);
-        while (await store.Database.FindAsync(store.Health.Sweepable(node.Clock.Now), _ => true))
+        while (
+            await store.Database.FindAsync(ProgramId.DefaultTenant, store.Health.Sweepable(node.Clock.Now), _ => true)
+        )
             await store.Health.SweepAsync(node.Clock.Now);
         await Task.WhenAll(store.Stalls.SweepAsync(node.Clock.Now), store.Stalls.SweepAsync(node.Clock.Now));
         List<LoggedEvent> log = await Client.ListEventsAsync().Where(one => one.Source == "/iridium").ToListAsync();

@@ -450,7 +450,7 @@ public sealed class JobTests : IAsyncLifetime
             // A call that exceeds a limit forces a snapshot.
             await Assert.ThrowsAsync<LimitException>(() => hub.Call("overflow"));
             ProgramStore store = node.Services.Session.Store!;
-            StoredProgram stored = await store.History.LoadAsync((await store.FindProgramAsync(hub.Id))!.Instance);
+            StoredProgram stored = await store.History.LoadAsync((await store.FindProgramAsync(hub.Id))!);
             return ProgramSnapshot
                 .Parser.ParseFrom(stored.Snapshot!.Value.Data.Span)
                 .Senders.Count(sender => sender.IsNamedProgram);

@@ -18,7 +18,7 @@ public sealed class PauseTests : StoreTest
         await CreateAsync("elsewhere", Due, tenant: "other");
 
         Assert.Equal(await Store.Pauses.BeginMoveAsync(Tenant), await Store.Pauses.BeginMoveAsync(Tenant));
-        await Store.Pauses.FenceAsync([placed], Now);
+        await Store.Pauses.FenceAsync(Tenant, [placed], Now);
 
         Assert.Equal(1, Database.Count("iridium_pause"));
         Assert.False(await Store.OverwriteAsync(placed, Due));
@@ -78,14 +78,17 @@ public sealed class PauseTests : StoreTest
         ProgramRecord old = await CreateAsync("cart/a", Due, of: cart);
         Assert.True(await Store.States.TrySetAsync(cart, DeploymentState.Disabled, Now));
         Assert.False(await Store.States.TrySetAsync(disabled, DeploymentState.Active, Now));
-        StoredPause? pause = await Store.Database.FindAsync<StoredPause>($"SELECT * FROM iridium_pause");
+        StoredPause? pause = await Store.Database.FindAsync<StoredPause>(
+            ProgramId.DefaultTenant,
+            $"SELECT * FROM iridium_pause"
+        );
 
         await SweepAsync(Now);
 
         Assert.False(await Store.OverwriteAsync(old, Due));
         Assert.True(await Store.States.TrySetAsync(disabled, DeploymentState.Active, Now));
         await CreateAsync("cart/b", Due, of: cart);
-        Assert.False(await Store.States.ContinueDisablingAsync(pause!, Now));
+        Assert.False(await Store.States.ContinueDisablingAsync(Tenant, pause!, Now));
         Assert.Equal(["cart/b"], await DueAsync());
     }
 

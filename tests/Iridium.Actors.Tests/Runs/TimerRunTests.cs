@@ -395,6 +395,7 @@ public sealed class TimerRunTests : EventTest
     private async Task ExpectCallAsync(string function, string argument)
     {
         byte[]? stored = await Store.Database.FindAsync<byte[]>(
+            ProgramId.DefaultTenant,
             $"SELECT call FROM iridium_run WHERE status = 'failed'"
         );
         Call call = Call.Parser.ParseFrom(stored);

@@ -90,11 +90,11 @@ public sealed class CatalogTests : StoreTest
     public async Task A_late_delete_spares_the_successor()
     {
         ProgramRecord first = await CreateAsync("p");
-        Assert.Equal(first, await Store.Deletions.DeleteProgramAsync(first.Instance));
-        Assert.Empty((await Store.History.LoadAsync(first.Instance)).Entries);
+        Assert.Equal(first, await Store.Deletions.DeleteProgramAsync(first));
+        Assert.Empty((await Store.History.LoadAsync(first)).Entries);
         Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Creation(first)));
         ProgramRecord second = await CreateAsync("p");
-        Assert.Null(await Store.Deletions.DeleteProgramAsync(first.Instance));
+        Assert.Null(await Store.Deletions.DeleteProgramAsync(first));
         await SweepAsync(Now);
         Assert.Equal(second, await Store.FindProgramAsync(second.Id));
         Assert.Equal((1, 0), (Database.Count("iridium_journal"), Database.Count("iridium_tombstone")));
@@ -123,9 +123,9 @@ public sealed class CatalogTests : StoreTest
         DeploymentRecord cart = await DeployAsync("cart");
         BlobHash loose = await Store.Blobs.PutAsync(Bytes(5, 9), new BlobOwner(Tenant, ""));
         await SweepAsync(today.AddHours(23));
-        Assert.Equal(Bytes(5, 9), await Store.Blobs.GetAsync(loose));
+        Assert.Equal(Bytes(5, 9), await Store.Blobs.GetAsync(Tenant, loose));
         await SweepAsync(today.AddHours(25));
-        await Assert.ThrowsAsync<StoreDamagedException>(() => Store.Blobs.GetAsync(loose));
+        await Assert.ThrowsAsync<StoreDamagedException>(() => Store.Blobs.GetAsync(Tenant, loose));
 
         // A start that races the deletion of the image's last user still finds the image.
         await Store.Blobs.PutAsync(Bytes(20, 2), new BlobOwner(Tenant, ""));
@@ -133,9 +133,9 @@ public sealed class CatalogTests : StoreTest
         await SweepAsync(today.AddHours(23));
         ProgramRecord late = await CreateAsync("late", of: cart with { Name = "", Version = 0 });
         await SweepAsync(today.AddHours(25));
-        Assert.Equal(Bytes(20, 2), await Store.Blobs.GetAsync(cart.Image));
+        Assert.Equal(Bytes(20, 2), await Store.Blobs.GetAsync(Tenant, cart.Image));
 
-        await Store.Deletions.DeleteProgramAsync(late.Instance);
+        await Store.Deletions.DeleteProgramAsync(late);
         await SweepAsync(today.AddHours(25));
         Assert.Equal(
             0,
@@ -163,13 +163,13 @@ public sealed class CatalogTests : StoreTest
         await DeployAsync("cart", 2);
         await DeployAsync("cart", 3);
         await SweepAsync(today);
-        await Store.Deletions.DeleteProgramAsync(user.Instance);
+        await Store.Deletions.DeleteProgramAsync(user);
 
         await SweepAsync(today.AddMinutes(2));
         await SweepAsync(today.AddMinutes(4));
         Assert.Null(await Store.Deployments.FindAsync(Tenant, "cart", 1));
         // A deploy of the same source may be in flight.
-        Assert.Equal(Bytes(20, 9), await Store.Blobs.GetAsync(first.Image));
+        Assert.Equal(Bytes(20, 9), await Store.Blobs.GetAsync(Tenant, first.Image));
 
         await SweepAsync(today.AddMinutes(15));
         Assert.Equal(2, Database.Count("iridium_blob"));
@@ -191,14 +191,14 @@ public sealed class CatalogTests : StoreTest
 
         await Store.Blobs.ReleaseAsync(firstOwner);
         await SweepAsync(DateTimeOffset.UtcNow);
-        Assert.Equal(second, await Store.Blobs.GetAsync(hash));
+        Assert.Equal(second, await Store.Blobs.GetAsync(Tenant, hash));
         Assert.Equal(second.Length, Database.Scalar("SELECT SUM(length(data)) FROM iridium_blob"));
         Assert.InRange((await UsageAsync()).StoredBytes, second.Length, second.Length + 30_000);
 
         Database.Execute("DELETE FROM iridium_blob WHERE hash = (SELECT MIN(piece) FROM iridium_blob_piece)");
-        await Assert.ThrowsAsync<StoreDamagedException>(() => Store.Blobs.GetAsync(hash));
+        await Assert.ThrowsAsync<StoreDamagedException>(() => Store.Blobs.GetAsync(Tenant, hash));
         await Store.Blobs.PutAsync(second, secondOwner);
-        Assert.Equal(second, await Store.Blobs.GetAsync(hash));
+        Assert.Equal(second, await Store.Blobs.GetAsync(Tenant, hash));
 
         await Store.Blobs.ReleaseAsync(secondOwner);
         await SweepAsync(DateTimeOffset.UtcNow);
@@ -301,7 +301,7 @@ public sealed class CatalogTests : StoreTest
         }
         Assert.Equal(["ended", "missing"], await DueNoticesAsync());
         await CommitAsync(Checkpoint(programs[0], Completed));
-        await Store.Deletions.DeleteProgramAsync(programs[1].Instance);
+        await Store.Deletions.DeleteProgramAsync(programs[1]);
         await Store.Inbox.CompleteAsync(await ReadAsync("missing"));
         Assert.Equal(["deleted", "ended", "ends"], await DueNoticesAsync());
         InboxRow last = await ReadAsync("ends");

@@ -39,10 +39,10 @@ public sealed class CatalogWriteTests : StoreTest
 
         Database.Execute("DELETE FROM iridium_journal WHERE sequence = 2");
 
-        await Assert.ThrowsAsync<InvalidDataException>(() => Store.History.LoadAsync(program.Instance));
+        await Assert.ThrowsAsync<InvalidDataException>(() => Store.History.LoadAsync(program));
         Assert.True(await Store.OverwriteAsync(program, new() { Status = ProgramStatus.Faulted }));
         await SweepAsync(Now.AddDays(30));
-        await Assert.ThrowsAsync<InvalidDataException>(() => Store.History.LoadAsync(program.Instance));
+        await Assert.ThrowsAsync<InvalidDataException>(() => Store.History.LoadAsync(program));
     }
 
     private static ProgramCommit WithOutput(ProgramCommit commit, long offset) =>

@@ -15,7 +15,7 @@ public sealed class ChildrenTests : StoreTest
         await StartAsync(children[^1], "grandchild");
         await StartAsync(await StartAsync(parent, "invoice", isNamed: true), "reminder");
 
-        await Store.Deletions.DeleteProgramAsync(parent.Instance);
+        await Store.Deletions.DeleteProgramAsync(parent);
         await StartAsync(await CreateAsync("order"), "of-successor");
         await SweepAsync(Now);
 
@@ -30,8 +30,8 @@ public sealed class ChildrenTests : StoreTest
     {
         ProgramRecord parent = await CreateAsync("order");
         await StartAsync(await StartAsync(parent, "child"), "grandchild");
-        await Store.Deletions.DeleteProgramAsync(parent.Instance);
-        Assert.True(await Store.Deletions.PurgeProgramAsync(parent.Instance));
+        await Store.Deletions.DeleteProgramAsync(parent);
+        Assert.True(await Store.Deletions.PurgeProgramAsync(parent));
         Assert.Empty(await ListAsync(new()));
 
         await StartAsync(parent, "late");

@@ -48,22 +48,19 @@ public sealed class CommitTests : StoreTest
 
         ProgramStore other = Connect();
         Assert.Equal(program, await other.FindProgramAsync(program.Id));
-        StoredProgram stored = await other.History.LoadAsync(program.Instance);
+        StoredProgram stored = await other.History.LoadAsync(program);
         Assert.Equal(Bytes(50, 1), stored.Snapshot!.Value.Data.ToArray());
         Assert.Equal(
             [(2, Now, 0)],
             stored.Entries.Select(entry => (entry.SequenceNr, entry.Timestamp, entry.Data.Length))
         );
         Assert.Equal(output[1].End, stored.OutputEnd);
-        Assert.Equal(output, await other.Output.ReadAsync(program.Instance, 0, 1000));
-        Assert.Equal(
-            Bytes(9, 1),
-            (await other.Results.FindAsync(program.Instance, Hostile, Now.AddTicks(-1)))!.Data.ToArray()
-        );
-        Assert.NotNull(await other.Results.FindAsync(program.Instance, longKey, Now.AddTicks(-1)));
-        Assert.Null(await other.Results.FindAsync(program.Instance, Hostile, Now));
+        Assert.Equal(output, await other.Output.ReadAsync(program.Id.Tenant, program.Instance, 0, 1000));
+        Assert.Equal(Bytes(9, 1), (await other.Results.FindAsync(program, Hostile, Now.AddTicks(-1)))!.Data.ToArray());
+        Assert.NotNull(await other.Results.FindAsync(program, longKey, Now.AddTicks(-1)));
+        Assert.Null(await other.Results.FindAsync(program, Hostile, Now));
         Assert.Equal((1, 3, 4), await UsageAsync() is var usage ? (usage.Programs, usage.Calls, usage.Fuel) : default);
-        await other.SetPreferredNodeAsync(program.Instance, null);
+        await other.SetPreferredNodeAsync(program, null);
         Assert.Null((await Store.FindProgramAsync(program.Id))!.PreferredNode);
     }
 
@@ -71,7 +68,7 @@ public sealed class CommitTests : StoreTest
     public async Task A_fenced_commit_writes_nothing_and_spares_its_batch()
     {
         ProgramRecord[] programs = await Task.WhenAll(Enumerable.Range(0, 7).Select(i => CreateAsync($"p{i}")));
-        await Store.Deletions.DeleteProgramAsync(programs[5].Instance);
+        await Store.Deletions.DeleteProgramAsync(programs[5]);
         TenantUsage before = await UsageAsync();
         ProgramCommit[] fenced =
         [
@@ -253,7 +250,7 @@ public sealed class CommitTests : StoreTest
                     {
                         Assert.Equal(CommitOutcome.Committed, await node.CommitAsync(commit));
                     }
-                    Assert.NotNull(await nodes[(i + 1) % 3].Deletions.DeleteProgramAsync(program.Instance));
+                    Assert.NotNull(await nodes[(i + 1) % 3].Deletions.DeleteProgramAsync(program));
                 })
         );
         foreach (TenantDescription tenant in await Store.Tenants.ListAsync(null, 10))

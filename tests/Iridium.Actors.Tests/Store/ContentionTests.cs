@@ -22,7 +22,7 @@ public sealed class ContentionTests : StoreTest
         await Store.OpenAsync();
         TaskScheduler caller = new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler;
         Task<TaskScheduler> reading = await new TaskFactory(caller).StartNew(() =>
-            Store.Database.ReadAsync(_ => ValueTask.FromResult(TaskScheduler.Current))
+            Store.Database.ReadAsync(ProgramId.DefaultTenant, _ => ValueTask.FromResult(TaskScheduler.Current))
         );
         Assert.Same(TaskScheduler.Default, await reading);
     }
@@ -117,7 +117,7 @@ public sealed class ContentionTests : StoreTest
         ProgramRecord program = await CreateAsync("p");
         using var proxy = new PostgresProxy(Database.Location);
         ProgramStore store = Connect(proxy.ConnectionString);
-        await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => store.History.LoadAsync(program.Instance)));
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => store.History.LoadAsync(program)));
 
         proxy.Silence();
         Assert.Equal(program, await store.FindProgramAsync(program.Id).WaitAsync(Bound));

@@ -11,7 +11,7 @@ public sealed class DeletionLogTests : StoreTest
     public async Task A_creation_that_was_decided_before_a_namesake_came_and_went_is_fenced()
     {
         ProgramRecord late = NewProgram("cart");
-        await Store.Deletions.DeleteProgramAsync((await CreateAsync("cart")).Instance);
+        await Store.Deletions.DeleteProgramAsync(await CreateAsync("cart"));
 
         Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Creation(late)));
 
@@ -23,10 +23,10 @@ public sealed class DeletionLogTests : StoreTest
     [Fact]
     public async Task Numbers_ascend_although_the_clock_has_gone_back()
     {
-        await Store.Deletions.DeleteProgramAsync((await CreateAsync("first")).Instance);
+        await Store.Deletions.DeleteProgramAsync(await CreateAsync("first"));
         Database.Execute("UPDATE iridium_deletion SET number = 2 * number");
 
-        await Store.Deletions.DeleteProgramAsync((await CreateAsync("second")).Instance);
+        await Store.Deletions.DeleteProgramAsync(await CreateAsync("second"));
 
         Assert.Equal(await LatestOfAsync("first") + 1, await LatestOfAsync("second"));
     }
@@ -58,8 +58,8 @@ public sealed class DeletionLogTests : StoreTest
     [Fact]
     public async Task So_does_one_that_has_expired()
     {
-        await Store.Deletions.DeleteProgramAsync((await CreateAsync("first")).Instance);
-        await Store.Deletions.DeleteProgramAsync((await CreateAsync("second")).Instance);
+        await Store.Deletions.DeleteProgramAsync(await CreateAsync("first"));
+        await Store.Deletions.DeleteProgramAsync(await CreateAsync("second"));
         long first = await LatestOfAsync("first");
         await SweepAsync(DateTimeOffset.UtcNow.AddDays(6));
         Assert.Equal(0, await LatestOfAsync("other"));
@@ -77,7 +77,7 @@ public sealed class DeletionLogTests : StoreTest
         await Store.OpenAsync();
         await Store.Tenants.UpdateAsync(Tenant, new() { Limits = new() { MaxHistoryBytes = 1 } });
         for (int index = 0; index < 12; index++)
-            await Store.Deletions.DeleteProgramAsync((await CreateAsync($"p{index}")).Instance);
+            await Store.Deletions.DeleteProgramAsync(await CreateAsync($"p{index}"));
         await Store.Database.Storage[Tenant].MaintainAsync();
         Assert.Equal(12, Database.Count("iridium_deletion"));
 
@@ -93,7 +93,7 @@ public sealed class DeletionLogTests : StoreTest
     [Fact]
     public async Task A_program_with_the_name_of_its_tenant_is_not_the_tenant()
     {
-        await Store.Deletions.DeleteProgramAsync((await CreateAsync(Tenant)).Instance);
+        await Store.Deletions.DeleteProgramAsync(await CreateAsync(Tenant));
 
         Assert.NotEqual(0, await LatestOfAsync(Tenant));
         Assert.Equal(0, await LatestOfAsync("other"));
@@ -103,7 +103,7 @@ public sealed class DeletionLogTests : StoreTest
     public async Task Lookups_that_share_a_transaction_get_their_own_rows_and_deletions()
     {
         ProgramRecord kept = await CreateAsync("kept");
-        await Store.Deletions.DeleteProgramAsync((await CreateAsync("gone")).Instance);
+        await Store.Deletions.DeleteProgramAsync(await CreateAsync("gone"));
         string[] names = [.. Enumerable.Repeat<string[]>(["kept", "gone", "new"], 200).SelectMany(three => three)];
 
         NameLookup[] found = await Task.WhenAll(
@@ -120,11 +120,11 @@ public sealed class DeletionLogTests : StoreTest
     public async Task A_node_learns_the_latest_deletion_when_it_opens_the_store_and_with_its_lease()
     {
         ProgramStore node = Connect();
-        await Store.Deletions.DeleteProgramAsync((await CreateAsync("first")).Instance);
+        await Store.Deletions.DeleteProgramAsync(await CreateAsync("first"));
         await node.OpenAsync();
         Assert.Equal(await LatestOfAsync("first"), node.Database.LatestDeletion.Value);
 
-        await Store.Deletions.DeleteProgramAsync((await CreateAsync("second")).Instance);
+        await Store.Deletions.DeleteProgramAsync(await CreateAsync("second"));
         await node.Leases.RenewAsync(new(1, "a", new("a", 0)), registers: false);
 
         Assert.Equal(await LatestOfAsync("second"), node.Database.LatestDeletion.Value);
@@ -149,7 +149,7 @@ public sealed class DeletionLogTests : StoreTest
         {
             ofDeployment = Store.DeletionJobs.DeleteDeploymentAsync(Tenant, "cart", null, Now);
             await TestNode.Until(() => CountWaiting() > 0);
-            ofProgram = Connect().Deletions.DeleteProgramAsync(other.Instance);
+            ofProgram = Connect().Deletions.DeleteProgramAsync(other);
             await TestNode.Until(() => ofProgram.IsCompleted || CountWaiting() > 1);
 
             // A request could otherwise have this number, and still run in cart/ada.

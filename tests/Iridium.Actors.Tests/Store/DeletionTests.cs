@@ -69,7 +69,7 @@ public sealed class DeletionTests : StoreTest
 
         Assert.Equal((JobStatus.Completed, 300, 300), (ended.Status, ended.Succeeded, ended.Total));
         Assert.Equal(programs, await Store.Catalog.ListAsync(Tenant, new ProgramQuery(), 10));
-        Assert.Equal(Bytes(20, 2), await Store.Blobs.GetAsync(successor.Image));
+        Assert.Equal(Bytes(20, 2), await Store.Blobs.GetAsync(Tenant, successor.Image));
         await AssertUsageAsync(2);
         Assert.Single(await Store.Notices.ListWatchesAsync(programs[1].Id, 10));
         Assert.Empty(await DueNoticesAsync());
@@ -127,7 +127,7 @@ public sealed class DeletionTests : StoreTest
     {
         await CreateAsync("damaged", new CatalogState { Status = ProgramStatus.Completed, EndedAt = Now });
         Database.Execute("UPDATE iridium_program SET crashes = @bytes", [1, 2, 3]);
-        await Store.Deletions.DeleteProgramAsync((await CreateAsync("deleted")).Instance);
+        await Store.Deletions.DeleteProgramAsync(await CreateAsync("deleted"));
 
         await Assert.ThrowsAnyAsync<Exception>(() => Store.Sweeper.SweepAsync(Now.AddYears(1)));
 
@@ -215,7 +215,7 @@ public sealed class DeletionTests : StoreTest
             versions.Add(await DeployAsync("cart", version));
         await CreateAsync("cart/stays", of: versions[0]);
         ProgramRecord leaves = await CreateAsync("cart/leaves", of: versions[1]);
-        await Store.Deletions.DeleteProgramAsync(leaves.Instance);
+        await Store.Deletions.DeleteProgramAsync(leaves);
         for (int version = 5; version <= 6; version++)
             await Store.Deployments.AddAsync(versions[3] with { Version = version });
 

@@ -19,9 +19,9 @@ public sealed class HistoryTests : StoreTest
         Database.Execute(corruption, Bytes(130, 3));
         Assert.Contains(
             message,
-            (await Assert.ThrowsAsync<InvalidDataException>(() => Store.History.LoadAsync(program.Instance))).Message
+            (await Assert.ThrowsAsync<InvalidDataException>(() => Store.History.LoadAsync(program))).Message
         );
-        await Assert.ThrowsAsync<InvalidDataException>(() => Store.History.LoadAllAsync(program.Instance));
+        await Assert.ThrowsAsync<InvalidDataException>(() => Store.History.LoadAllAsync(program));
     }
 
     [Fact]
@@ -32,11 +32,11 @@ public sealed class HistoryTests : StoreTest
         for (int i = 2; i <= 6; i++)
             await CommitAsync(Append(program, i) with { Snapshot = i % 2 == 0 ? Entry(i) : null });
         Database.Execute("UPDATE iridium_snapshot SET size = size + 1 WHERE sequence = 6");
-        StoredProgram stored = await Store.History.LoadAsync(program.Instance);
+        StoredProgram stored = await Store.History.LoadAsync(program);
         Assert.Equal([4, 5, 6], stored.Entries.Prepend(stored.Snapshot!.Value).Select(entry => entry.SequenceNr));
 
         Database.Execute("UPDATE iridium_snapshot SET data = @bytes", [1]);
-        await Assert.ThrowsAsync<InvalidDataException>(() => Store.History.LoadAsync(program.Instance));
+        await Assert.ThrowsAsync<InvalidDataException>(() => Store.History.LoadAsync(program));
     }
 
     [Fact]
@@ -69,7 +69,7 @@ public sealed class HistoryTests : StoreTest
         await CommitAsync(Checkpoint(program, Passivated));
 
         // The first two pins use up the limit.
-        StoredHistory history = await Store.History.LoadAllAsync(program.Instance);
+        StoredHistory history = await Store.History.LoadAllAsync(program);
         Assert.Equal([1, 2, 7, 8, 19, 20], history.Entries.Select(entry => entry.SequenceNr));
         Assert.Equal([2, 6, 8, 18, 20], history.Snapshots.Select(entry => entry.SequenceNr));
         Assert.Equal(DataBytes(), await CountedBytesAsync());
@@ -97,15 +97,18 @@ public sealed class HistoryTests : StoreTest
         }
         await SweepAsync(Now.AddDays(7 + 3.5));
         Assert.Equal([4, 5], await JournalAsync(program));
-        Assert.Equal([2, 3], (await Store.Output.ReadAsync(program.Instance, 0, 100)).Select(chunk => chunk.Offset));
+        Assert.Equal(
+            [2, 3],
+            (await Store.Output.ReadAsync(program.Id.Tenant, program.Instance, 0, 100)).Select(chunk => chunk.Offset)
+        );
 
         await SweepAsync(Now.AddDays(100));
         Assert.Equal(
             [4, 5],
-            (await Store.History.LoadAllAsync(program.Instance)).Snapshots.Select(snapshot => snapshot.SequenceNr)
+            (await Store.History.LoadAllAsync(program)).Snapshots.Select(snapshot => snapshot.SequenceNr)
         );
-        Assert.Empty(await Store.Output.ReadAsync(program.Instance, 0, 100));
-        Assert.Equal(4, (await Store.History.LoadAsync(program.Instance)).OutputEnd);
+        Assert.Empty(await Store.Output.ReadAsync(program.Id.Tenant, program.Instance, 0, 100));
+        Assert.Equal(4, (await Store.History.LoadAsync(program)).OutputEnd);
         Assert.Equal(0, Database.Count("iridium_program WHERE oldest_at IS NOT NULL"));
     }
 
@@ -128,13 +131,21 @@ public sealed class HistoryTests : StoreTest
         ProgramRecord program = await CreateAsync("p");
         for (int i = 0; i < 10; i++)
             await CommitAsync(new(program, CommitKind.Append) { Output = [new(i * 10, Now, "0123456789", false)] });
-        Assert.Equal([60, 70], (await Store.Output.ReadAsync(program.Instance, 0, 15)).Select(chunk => chunk.Offset));
-        Assert.Equal([70], (await Store.Output.ReadAsync(program.Instance, 75, 1)).Select(chunk => chunk.Offset));
+        Assert.Equal(
+            [60, 70],
+            (await Store.Output.ReadAsync(program.Id.Tenant, program.Instance, 0, 15)).Select(chunk => chunk.Offset)
+        );
+        Assert.Equal(
+            [70],
+            (await Store.Output.ReadAsync(program.Id.Tenant, program.Instance, 75, 1)).Select(chunk => chunk.Offset)
+        );
         Assert.Equal(
             [80, 90],
-            (await Store.Output.ReadAsync(program.Instance, 80, int.MaxValue)).Select(chunk => chunk.Offset)
+            (await Store.Output.ReadAsync(program.Id.Tenant, program.Instance, 80, int.MaxValue)).Select(chunk =>
+                chunk.Offset
+            )
         );
-        Assert.Empty(await Store.Output.ReadAsync(program.Instance, 100, 10));
+        Assert.Empty(await Store.Output.ReadAsync(program.Id.Tenant, program.Instance, 100, 10));
     }
 
     [Trait("Category", "Long")]
@@ -172,7 +183,7 @@ public sealed class HistoryTests : StoreTest
         Assert.Equal(0, Database.Count("iridium_call"));
         Assert.Equal(DataBytes(), await CountedBytesAsync());
 
-        await Store.Deletions.DeleteProgramAsync(program.Instance);
+        await Store.Deletions.DeleteProgramAsync(program);
         await SweepAsync(Now);
         Assert.Equal(
             0,
@@ -194,9 +205,9 @@ public sealed class HistoryTests : StoreTest
         for (int i = 2; i <= 4; i++)
             await CommitAsync(Append(program, i) with { Snapshot = new StoredEntry(i, Now, state) });
         Assert.Equal(2, Database.Count("iridium_snapshot"));
-        Assert.True((await Store.History.LoadAsync(program.Instance)).Snapshot!.Value.Data.Span.SequenceEqual(state));
+        Assert.True((await Store.History.LoadAsync(program)).Snapshot!.Value.Data.Span.SequenceEqual(state));
 
-        await Store.Deletions.DeleteProgramAsync(program.Instance);
+        await Store.Deletions.DeleteProgramAsync(program);
         await SweepAsync(Now);
         Assert.Equal(0, DataBytes());
         if (!TestStore.IsPostgreSql)
@@ -219,10 +230,10 @@ public sealed class HistoryTests : StoreTest
             }
         );
         Assert.InRange(Database.Scalar("SELECT length(data) FROM iridium_snapshot"), 1, 2 << 20);
-        StoredProgram stored = await Store.History.LoadAsync(program.Instance);
+        StoredProgram stored = await Store.History.LoadAsync(program);
         Assert.True(stored.Snapshot!.Value.Data.Span.SequenceEqual(state));
         Assert.True(stored.Entries.Single().Data.Span.SequenceEqual(payload));
-        Assert.True((await Store.Results.FindAsync(program.Instance, "key", Now))!.Data.Span.SequenceEqual(payload));
+        Assert.True((await Store.Results.FindAsync(program, "key", Now))!.Data.Span.SequenceEqual(payload));
     }
 
     private async Task<long> CountedBytesAsync()

@@ -14,7 +14,7 @@ public sealed class LargeBlobTests : StoreTest
     {
         BlobHash hash = await Store.Blobs.PutAsync(_blob, Owner);
 
-        Assert.Equal(_blob, await Store.Blobs.GetAsync(hash));
+        Assert.Equal(_blob, await Store.Blobs.GetAsync(Tenant, hash));
         Assert.InRange(Database.Count("iridium_receipt"), 4, 100);
     }
 
@@ -23,7 +23,7 @@ public sealed class LargeBlobTests : StoreTest
     {
         var hash = BlobHash.Of(_blob);
         await Store.Tenants.UpdateAsync(Tenant, new TenantChange());
-        await Store.Database.WriteAsync("blob", transaction =>
+        await Store.Database.WriteAsync(ProgramId.DefaultTenant, "blob", transaction =>
         {
             BlobTable.BeginPut(transaction, hash, _blob, Owner);
             BlobPieces.Put(transaction, hash, BlobPieces.Of(_blob).Take(3));
@@ -33,7 +33,7 @@ public sealed class LargeBlobTests : StoreTest
         await SweepAsync(Now);
 
         await Assert.ThrowsAsync<ProgramNotFoundException>(() =>
-            BlobTable.EndPutAsync(Store.Database, [(hash, _blob)])
+            BlobTable.EndPutAsync(Store.Database, Tenant, [(hash, _blob)])
         );
 
         Assert.Equal((0, 0), (Database.Count("iridium_blob"), Database.Count("iridium_blob_piece")));

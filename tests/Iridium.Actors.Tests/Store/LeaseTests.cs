@@ -86,7 +86,7 @@ public sealed class LeaseTests : StoreTest
         Assert.Equal(before.Of("other"), deployed.Of("other"));
 
         await Store.Tenants.UpdateAsync("other", new() { IsSuspended = true });
-        await Store.Database.WriteAsync("test", transaction =>
+        await Store.Database.WriteAsync(ProgramId.DefaultTenant, "test", transaction =>
         {
             for (int change = 0; change < Revisions.MaxLogged; change++)
                 Revisions.Advance(transaction, Tenant);

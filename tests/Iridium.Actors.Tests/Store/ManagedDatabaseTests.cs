@@ -70,7 +70,12 @@ public sealed class ManagedDatabaseTests : StoreTest
         await store.Leases.ReadAsync();
         var finish = new TaskCompletionSource();
         int running = 0;
-        Task<int>[] slow = [.. Enumerable.Range(0, 20).Select(_ => store.Database.WriteAsync("slow", HoldAsync))];
+        Task<int>[] slow =
+        [
+            .. Enumerable
+                .Range(0, 20)
+                .Select(_ => store.Database.WriteAsync(ProgramId.DefaultTenant, "slow", HoldAsync)),
+        ];
         await TestNode.Until(() => Volatile.Read(ref running) == 2);
 
         await store.Leases.ReadAsync();
@@ -280,8 +285,8 @@ public sealed class ManagedDatabaseTests : StoreTest
                 (index % 10) switch
                 {
                     0 => store.Leases.ReturnAsync(node: index),
-                    < 5 => store.Database.ExecuteAsync("burst", $"SELECT pg_sleep(0.005)"),
-                    _ => store.Database.QueryAsync($"SELECT pg_sleep(0.005)", _ => true),
+                    < 5 => store.Database.ExecuteAsync(ProgramId.DefaultTenant, "burst", $"SELECT pg_sleep(0.005)"),
+                    _ => store.Database.QueryAsync(ProgramId.DefaultTenant, $"SELECT pg_sleep(0.005)", _ => true),
                 }
             );
         await Task.WhenAll(work);

@@ -111,7 +111,7 @@ public sealed class NextReleaseTests : IDisposable
         Assert.Equal([Id], await store.Catalog.ListStalledAsync(after: null, limit: 10));
         Assert.Empty(await store.Catalog.ListStalledAsync(after: Id, limit: 10));
         Assert.Equal(DueWork.StalledPrograms, (await store.Inbox.PollAsync(DateTimeOffset.UnixEpoch)).Work);
-        Assert.Equal(entries, (await store.History.LoadAsync(row.Instance)).SequenceNr);
+        Assert.Equal(entries, (await store.History.LoadAsync(row)).SequenceNr);
     }
 
     [Fact]
@@ -130,7 +130,9 @@ public sealed class NextReleaseTests : IDisposable
         await using (ProgramStore store = Open())
         {
             DeploymentRecord first = (await store.Deployments.FindAsync(Id.Tenant, "counter"))!;
-            Template template = Template.Parser.ParseFrom(await store.Blobs.GetAsync(first.Template));
+            Template template = Template.Parser.ParseFrom(
+                await store.Blobs.GetAsync(ProgramId.DefaultTenant, first.Template)
+            );
             var next = new Template(template) { Version = 2, OldestLevel = Next };
             BlobHash hash = await store.Blobs.PutAsync(next.ToByteArray(), new BlobOwner(Id.Tenant, "counter"));
             Assert.True(await store.Deployments.AddAsync(first with { Version = 2, Template = hash }));
@@ -206,7 +208,7 @@ public sealed class NextReleaseTests : IDisposable
         await CountOnceAsync();
         await using ProgramStore store = Open();
         ProgramRecord row = (await store.FindProgramAsync(Id))!;
-        StoredProgram stored = await store.History.LoadAsync(row.Instance);
+        StoredProgram stored = await store.History.LoadAsync(row);
         ProgramSnapshot state = ProgramSnapshot.Parser.ParseFrom(stored.Snapshot!.Value.Data.Span);
         state.Identity.Engine = new() { Version = "9.0.0", Level = level };
         var entry = new JournalEntry { Records = { new JournalRecord { EngineChanged = state.Identity.Engine } } };

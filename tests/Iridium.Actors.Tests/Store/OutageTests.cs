@@ -38,7 +38,7 @@ public sealed class OutageTests : StoreTest
         await using var store = new ProgramStore(database, Options, NullLogger.Instance);
         ProgramRecord program = await CreateAsync("p");
         long pages = Database.Scalar("PRAGMA page_count") + 10;
-        await database.ExecuteAsync("test", $"PRAGMA max_page_count = {pages:literal}");
+        await database.ExecuteAsync(ProgramId.DefaultTenant, "test", $"PRAGMA max_page_count = {pages:literal}");
         var error = await Assert.ThrowsAsync<StoreUnavailableException>(() =>
             store.CommitAsync(Append(program, 2) with { Snapshot = Entry(2, 1 << 20) })
         );
@@ -89,7 +89,7 @@ public sealed class OutageTests : StoreTest
         await using var store = new ProgramStore(new StoreOptions { Location = server.Owner }, NullLogger.Instance);
         ProgramRecord program = NewProgram("p");
         Assert.Equal(CommitOutcome.Committed, await store.CommitAsync(Creation(program)));
-        await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => store.History.LoadAsync(program.Instance)));
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => store.History.LoadAsync(program)));
         await server.RestartAsync();
         Assert.Equal(CommitOutcome.Committed, await store.CommitAsync(Append(program, 2)));
 
@@ -97,7 +97,7 @@ public sealed class OutageTests : StoreTest
         await Assert.ThrowsAsync<StoreUnavailableException>(() => store.CommitAsync(Append(program, 3)));
         await server.RecoverAsync();
         Assert.Equal(CommitOutcome.Committed, await store.CommitAsync(Append(program, 3)));
-        var history = await store.History.LoadAllAsync(program.Instance);
+        var history = await store.History.LoadAllAsync(program);
         Assert.Equal([1, 2, 3], history.Entries.Select(entry => entry.SequenceNr));
     }
 
@@ -146,8 +146,8 @@ public sealed class OutageTests : StoreTest
                         CommitOutcome.Committed,
                         await store.CommitAsync(Append(program, 2) with { Snapshot = Entry(1) })
                     );
-                    Assert.Single((await store.History.LoadAsync(program.Instance)).Entries);
-                    Assert.Equal(program, await store.Deletions.DeleteProgramAsync(program.Instance));
+                    Assert.Single((await store.History.LoadAsync(program)).Entries);
+                    Assert.Equal(program, await store.Deletions.DeleteProgramAsync(program));
                 })
         );
         await store.Sweeper.SweepAsync(DateTimeOffset.UtcNow.AddDays(2));

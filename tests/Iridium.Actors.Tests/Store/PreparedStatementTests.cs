@@ -15,7 +15,7 @@ public sealed class PreparedStatementTests
         await using var store = new ProgramStore(new StoreOptions { Location = ":memory:" }, NullLogger.Instance);
         var queue = new InboxQueue(new ProgramId("acme", "rules/ada"));
         int compilations = 0;
-        await store.Database.WriteAsync("test", transaction =>
+        await store.Database.WriteAsync(ProgramId.DefaultTenant, "test", transaction =>
             ValueTask.FromResult(
                 raw.sqlite3_set_authorizer(((SqliteSession)transaction).Connection.Handle, Count, null)
             )

@@ -160,8 +160,8 @@ public sealed class ScaleTests : StoreTest
         yield return ("append", () => store.CommitAsync(Append(program, 2)));
         yield return ("activate", () => store.CommitAsync(Loaded(Activation(program, 3), 3)));
         yield return ("find", () => store.FindProgramAsync(program.Id));
-        yield return ("load", () => store.History.LoadAsync(program.Instance));
-        yield return ("output", () => store.Output.ReadAsync(program.Instance, 0, 10));
+        yield return ("load", () => store.History.LoadAsync(program));
+        yield return ("output", () => store.Output.ReadAsync(program.Id.Tenant, program.Instance, 0, 10));
         yield return ("stalled", () => store.Catalog.ListStalledAsync(null, Page));
         yield return ("any due", () =>
             store.Inbox.PollAsync(
@@ -179,7 +179,7 @@ public sealed class ScaleTests : StoreTest
         );
         yield return ("leases", store.Leases.ReadAsync);
         yield return ("release", () => store.Leases.ReleaseAsync(2, Now, Page));
-        yield return ("delete", () => store.Deletions.DeleteProgramAsync(program.Instance));
+        yield return ("delete", () => store.Deletions.DeleteProgramAsync(program));
         yield return ("sweep", () => store.Sweeper.SweepAsync(Now));
     }
 
@@ -193,7 +193,7 @@ public sealed class ScaleTests : StoreTest
         public override ValueTask DisposeAsync() => inner.DisposeAsync();
 
         protected internal override Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite) =>
-            inner.WriteAsync("test", async transaction =>
+            inner.WriteAsync(NodeTask.Administration, "test", async transaction =>
             {
                 long before = await ReadWorkAsync(transaction);
                 T result = await body(transaction);

@@ -105,8 +105,9 @@ public sealed class SchemaTests : StoreTest
 
         // The other store is migrated, and takes every lock, while this one holds them all.
         Assert.True(
-            await Store.Database.WriteAsync("test", async transaction =>
-                await LockAllAsync(transaction) && await other.Database.WriteAsync("test", LockAllAsync)
+            await Store.Database.WriteAsync(ProgramId.DefaultTenant, "test", async transaction =>
+                await LockAllAsync(transaction)
+                && await other.Database.WriteAsync(ProgramId.DefaultTenant, "test", LockAllAsync)
             )
         );
 

@@ -10,7 +10,7 @@ public sealed class SqlTextTests : StoreTest
     {
         const string Hostile = "'; DROP TABLE iridium_store; -- ? $1 {lock}";
 
-        Assert.Equal(Hostile, await Store.Database.FindAsync<string>($"SELECT {Hostile}"));
+        Assert.Equal(Hostile, await Store.Database.FindAsync<string>(ProgramId.DefaultTenant, $"SELECT {Hostile}"));
     }
 
     [Fact]
@@ -36,7 +36,7 @@ public sealed class SqlTextTests : StoreTest
         {
             var query = new ProgramQuery { Labels = Enumerable.Range(0, labels).ToDictionary(i => $"{i}", _ => "x") };
             SqlText sql = $"SELECT COUNT(*) {new CatalogFilter(query).OfTenant("acme").Rows("label")}";
-            Assert.Equal(0, await Store.Database.FindAsync<long>(sql));
+            Assert.Equal(0, await Store.Database.FindAsync<long>(ProgramId.DefaultTenant, sql));
             return new WeakReference(sql.Template);
         }
     }
@@ -46,7 +46,10 @@ public sealed class SqlTextTests : StoreTest
     {
         SqlText omitted = Db.IfConcurrent($"+ 0 * {5}");
 
-        Assert.Equal(12, await Store.Database.FindAsync<long>($"SELECT 10 * {1} {omitted} + {2} {omitted}"));
+        Assert.Equal(
+            12,
+            await Store.Database.FindAsync<long>(ProgramId.DefaultTenant, $"SELECT 10 * {1} {omitted} + {2} {omitted}")
+        );
     }
 
     [Fact]
@@ -54,11 +57,11 @@ public sealed class SqlTextTests : StoreTest
     {
         SqlText query = $"SELECT 1 AS twice, 2 AS once, 3 AS twice";
 
-        Assert.Equal(2, await Store.Database.FindAsync(query, row => row.Long("once")));
+        Assert.Equal(2, await Store.Database.FindAsync(ProgramId.DefaultTenant, query, row => row.Long("once")));
         foreach (string name in (string[])["twice", "never"])
         {
             var error = await Assert.ThrowsAsync<InvalidOperationException>(() =>
-                Store.Database.FindAsync(query, row => row.Long(name))
+                Store.Database.FindAsync(ProgramId.DefaultTenant, query, row => row.Long(name))
             );
             Assert.Contains($"'{name}'", error.Message);
         }

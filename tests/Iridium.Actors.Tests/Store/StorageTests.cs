@@ -39,7 +39,7 @@ public sealed class StorageTests : StoreTest
         await CommitAsync(Append(program, 2) with { Results = [new("key", Now.AddDays(1), Bytes(10, 1))] });
 
         Assert.Equal(0, (await EnforceAsync(1)).History);
-        Assert.NotNull(await Store.Results.FindAsync(program.Instance, "key", Now));
+        Assert.NotNull(await Store.Results.FindAsync(program, "key", Now));
 
         await SweepAsync(Now.AddDays(2));
         await EnforceAsync(1);
@@ -76,7 +76,7 @@ public sealed class StorageTests : StoreTest
 
         Assert.Equal((before.Stored, 0), (after.Stored, after.History));
         Assert.Equal(firstKept, (await JournalAsync(program))[0]);
-        Assert.Equal(10, (await Store.History.LoadAsync(program.Instance)).SequenceNr);
+        Assert.Equal(10, (await Store.History.LoadAsync(program)).SequenceNr);
     }
 
     [Fact]

@@ -192,7 +192,7 @@ public abstract class StoreTest : IAsyncLifetime
     }
 
     private protected async Task<List<long>> JournalAsync(ProgramRecord program) =>
-        [.. (await Store.History.LoadAllAsync(program.Instance)).Entries.Select(entry => entry.SequenceNr)];
+        [.. (await Store.History.LoadAllAsync(program)).Entries.Select(entry => entry.SequenceNr)];
 
     private protected long FileBytes() =>
         Directory

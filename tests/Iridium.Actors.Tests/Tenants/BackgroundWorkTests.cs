@@ -4,6 +4,7 @@ using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Engine.Tenants;
 using Iridium.Tests;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Iridium.Actors.Tests.Tenants;
 
@@ -114,7 +115,7 @@ public sealed class BackgroundWorkTests
 
         Task WriteAsync(string tenant) =>
             node.Client.Context.Requests.RunInBackgroundAsync(node.Services.Tenants[tenant].Requests, () =>
-                database.WriteAsync("test", _ =>
+                database.WriteAsync(tenant, "test", _ =>
                 {
                     order.Enqueue(tenant);
                     return ValueTask.FromResult(TestStore.IsPostgreSql || open.Wait(TestNode.Patience));
@@ -127,7 +128,8 @@ public sealed class BackgroundWorkTests
     {
         var open = new TaskCompletionSource();
         List<string[]> batches = [];
-        var batcher = new Batcher<string, string>(database: null!, lanes: 1, async items =>
+        await using var database = SqlDatabase.Create(StoreLocation.Parse(":memory:"), NullLogger.Instance);
+        var batcher = new Batcher<string, string>(database, lanes: 1, async (_, items) =>
         {
             batches.Add(items);
             await open.Task;

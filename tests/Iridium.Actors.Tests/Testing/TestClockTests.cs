@@ -355,7 +355,7 @@ public sealed class TestClockTests(ITestOutputHelper output) : IAsyncLifetime
         await AdvanceAsync(days: 7);
 
         Assert.Null(await store.FindProgramAsync(program.Id));
-        Assert.Equal(image, await store.Blobs.GetAsync(new BlobHash(Template.HashOf(image))));
+        Assert.Equal(image, await store.Blobs.GetAsync(ProgramId.DefaultTenant, new BlobHash(Template.HashOf(image))));
     }
 
     [Fact]

@@ -96,7 +96,7 @@ public sealed class TokenTests : StoreTest
     private async Task<List<string>> MoveBackAsync(TenantSettings settings)
     {
         await DeleteTenantAsync();
-        return await Store.Database.WriteAsync("test", async write =>
+        return await Store.Database.WriteAsync(ProgramId.DefaultTenant, "test", async write =>
             await settings.WriteAsync(write, await TenantTable.CreateAndLockAsync(write, Tenant))
         );
     }

@@ -91,9 +91,9 @@ public sealed class SharedResourceTests
         Assert.All(repeated, (result, call) => Assert.Equal((char)('0' + call % Keys % 10), result[^1]));
         Assert.InRange(mostInOneStep, 1, 2);
         ProgramStore store = node.Services.Session.Store!;
-        long instance = (await store.FindProgramAsync(program.Id))!.Instance;
+        ProgramRecord record = (await store.FindProgramAsync(program.Id))!;
         string[] keys = ["absent", .. Enumerable.Range(0, Keys).Select(key => $"k{key}")];
-        Assert.Equal(3, (await store.Results.FindAllAsync(instance, keys, DateTimeOffset.UtcNow)).Length);
+        Assert.Equal(3, (await store.Results.FindAllAsync(record, keys, DateTimeOffset.UtcNow)).Length);
 
         Task<string> CallAsync(int key) =>
             program.CallAsync<string>("make", [key], new CallOptions { IdempotencyKey = $"{key}" });
@@ -310,7 +310,7 @@ public sealed class SharedResourceTests
             await Assert.ThrowsAsync<Palladium.LimitException>(() => program.Call("fail"));
 
         ProgramStore store = node.Services.Session.Store!;
-        StoredHistory stored = await store.History.LoadAllAsync((await store.FindProgramAsync(program.Id))!.Instance);
+        StoredHistory stored = await store.History.LoadAllAsync((await store.FindProgramAsync(program.Id))!);
 
         Assert.InRange(stored.Snapshots.Sum(snapshot => (long)snapshot.Data.Length), 40_000_000, 128 * Megabyte);
         Assert.Contains((await program.OpenHistoryAsync()).GetTimeline(), entry => entry.Name == "fail");

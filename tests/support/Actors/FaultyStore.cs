@@ -72,16 +72,19 @@ internal sealed class FaultyStore
         public override int LanesOfTenant => Lanes;
 
         public override Task<T> ReadAsync<T>(
+            SqlAccount account,
             Func<SqlTransaction, ValueTask<T>> body,
             object? subject,
             string operation
-        ) => InterceptAsync(new Operation(operation, subject), () => base.ReadAsync(body, subject, operation));
+        ) => InterceptAsync(new Operation(operation, subject), () => base.ReadAsync(account, body, subject, operation));
 
         public override Task<T> WriteAsync<T>(
+            SqlAccount account,
             string operation,
             Func<SqlTransaction, ValueTask<T>> body,
             object? subject
-        ) => InterceptAsync(new Operation(operation, subject), () => base.WriteAsync(operation, body, subject));
+        ) =>
+            InterceptAsync(new Operation(operation, subject), () => base.WriteAsync(account, operation, body, subject));
 
         public override bool IsRejection(Exception? cause) => inner.IsRejection(cause);
 

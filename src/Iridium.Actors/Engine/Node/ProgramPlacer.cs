@@ -125,9 +125,7 @@ internal sealed class ProgramPlacer(
                 case Placement.Delete:
                     if (await FindMismatchAsync(request, tenant).ConfigureAwait(false) is { } mismatch)
                         return new Placement.Refuse(mismatch);
-                    await store
-                        .Deletions.DeleteProgramAsync(record.Instance, isReplacement: true)
-                        .ConfigureAwait(false);
+                    await store.Deletions.DeleteProgramAsync(record, isReplacement: true).ConfigureAwait(false);
                     break;
                 case Placement.Refuse { Response: Busy busy }:
                     return new Placement.Refuse(busy with { HasMetProgram = true });

@@ -13,7 +13,11 @@ namespace Iridium.Actors.Engine.Store;
 /// </remarks>
 /// <param name="lanes">How many transactions run at once. With one, a tenant's operations keep their order.</param>
 /// <param name="run">Runs one transaction, and returns a result for each item.</param>
-internal sealed class Batcher<TItem, TResult>(SqlDatabase database, int lanes, Func<TItem[], Task<TResult[]>> run)
+internal sealed class Batcher<TItem, TResult>(
+    SqlDatabase database,
+    int lanes,
+    Func<SqlAccount, TItem[], Task<TResult[]>> run
+)
 {
     /// <summary>Keeps a shared transaction short, because each of its operations waits for all the others.</summary>
     private const int MaxBatch = 256;
@@ -27,7 +31,7 @@ internal sealed class Batcher<TItem, TResult>(SqlDatabase database, int lanes, F
 
     public Task<TResult> RunAsync(string tenant, TItem item)
     {
-        var pending = new Pending(item);
+        var pending = new Pending(tenant, item);
         lock (_gate)
         {
             if (!_waiting.TryGetValue(tenant, out Queue<Pending>? queue))
@@ -77,7 +81,9 @@ internal sealed class Batcher<TItem, TResult>(SqlDatabase database, int lanes, F
     {
         try
         {
-            TResult[] results = await run(Array.ConvertAll(batch, pending => pending.Item)).ConfigureAwait(false);
+            SqlAccount shared = Array.ConvertAll(batch, pending => pending.Tenant);
+            TResult[] results = await run(shared, Array.ConvertAll(batch, pending => pending.Item))
+                .ConfigureAwait(false);
             foreach ((Pending pending, TResult result) in batch.Zip(results))
                 pending.SetResult(result);
         }
@@ -97,9 +103,11 @@ internal sealed class Batcher<TItem, TResult>(SqlDatabase database, int lanes, F
     private bool IsOutage(Exception error) =>
         error is StoreUnavailableException && !database.IsRejection(error.InnerException);
 
-    private sealed class Pending(TItem item)
+    private sealed class Pending(string tenant, TItem item)
         : TaskCompletionSource<TResult>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
+        public string Tenant => tenant;
+
         public TItem Item => item;
     }
 }

@@ -151,7 +151,7 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
         commit.Kind == CommitKind.Create ? CreateAsync(commit) : Writer.CommitAsync(commit);
 
     public Task<ProgramRecord?> FindProgramAsync(ProgramId id) =>
-        database.FindAsync(CatalogTable.ByName(id), row => CatalogTable.Read(row, id.Tenant));
+        database.FindAsync(id.Tenant, CatalogTable.ByName(id), row => CatalogTable.Read(row, id.Tenant));
 
     /// <summary>Also finds an instance that is <see cref="ProgramRecord.Packed"/>, for those who only read.</summary>
     public async Task<ProgramRecord?> FindWithPackedAsync(ProgramId id) =>
@@ -163,28 +163,42 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
         while (true)
         {
             SqlText stored = $"SELECT link_key FROM iridium_store WHERE link_key IS NOT NULL";
-            if (await database.FindAsync(stored, row => row.Bytes("link_key")).ConfigureAwait(false) is { } key)
+            if (
+                await database
+                    .FindAsync(NodeTask.Settings, stored, row => row.Bytes("link_key"))
+                    .ConfigureAwait(false) is
+                { } key
+            )
                 return key;
             byte[] made = database.Environment.NewSecret(32);
             await database
-                .ExecuteAsync("link key", $"UPDATE iridium_store SET link_key = {made} WHERE link_key IS NULL")
+                .ExecuteAsync(
+                    NodeTask.Settings,
+                    "link key",
+                    $"UPDATE iridium_store SET link_key = {made} WHERE link_key IS NULL"
+                )
                 .ConfigureAwait(false);
         }
     }
 
     /// <returns>How many open failures the program had.</returns>
-    public Task<long> DismissAsync(long instance) => database.WriteAsync("dismiss", async transaction =>
+    public Task<long> DismissAsync(ProgramRecord program) =>
+        database.WriteAsync(program.Id.Tenant, "dismiss", async transaction =>
         {
-            if (await CatalogTable.LockAsync(transaction, [instance]) is not [{ Record.OpenFailures: > 0 } program])
+            if (
+                await CatalogTable.LockAsync(transaction, [program.Instance])
+                is not [{ Record.OpenFailures: > 0 } locked]
+            )
                 return 0;
-            RunRepairs.Dismiss(transaction, program.Record);
-            return program.Record.OpenFailures;
+            RunRepairs.Dismiss(transaction, locked.Record);
+            return locked.Record.OpenFailures;
         });
 
-    public Task SetPreferredNodeAsync(long instance, string? alias) =>
+    public Task SetPreferredNodeAsync(ProgramRecord program, string? alias) =>
         database.ExecuteAsync(
+            program.Id.Tenant,
             "move",
-            $"UPDATE iridium_program SET preferred_node = {alias} WHERE instance = {instance}"
+            $"UPDATE iridium_program SET preferred_node = {alias} WHERE instance = {program.Instance}"
         );
 
     /// <summary>

@@ -38,7 +38,9 @@ internal sealed class ProgramCatalog(StoreSession session, TenantRegistry tenant
 
     /// <exception cref="StoreDamagedException">The image is missing or corrupt.</exception>
     public ValueTask<Blob> GetImageAsync(string tenant, string hash) =>
-        FindImage(tenant, hash) is { } known ? new(known) : _images.GetOrAddAsync(tenant, hash, ReadImageAsync);
+        FindImage(tenant, hash) is { } known
+            ? new(known)
+            : _images.GetOrAddAsync(tenant, hash, key => ReadImageAsync(tenant, key));
 
     /// <summary>Returns the one object for an image, so that it is held and verified once.</summary>
     public Blob Intern(string tenant, Blob image) =>
@@ -58,7 +60,7 @@ internal sealed class ProgramCatalog(StoreSession session, TenantRegistry tenant
         {
             ProgramStore store = await session.GetAsync().ConfigureAwait(false);
             Template template = Template.Parser.ParseFrom(
-                await store.Blobs.GetAsync(new BlobHash(key)).ConfigureAwait(false)
+                await store.Blobs.GetAsync(tenant, new BlobHash(key)).ConfigureAwait(false)
             );
             template.Hash = key;
             return template;
@@ -161,9 +163,9 @@ internal sealed class ProgramCatalog(StoreSession session, TenantRegistry tenant
         return EntryBytes + 2L * template.CalculateSize() + (long)StringBytes * strings;
     }
 
-    private async Task<Blob> ReadImageAsync(string hash)
+    private async Task<Blob> ReadImageAsync(string tenant, string hash)
     {
         ProgramStore store = await session.GetAsync().ConfigureAwait(false);
-        return new Blob(hash, await store.Blobs.GetAsync(new BlobHash(hash)).ConfigureAwait(false));
+        return new Blob(hash, await store.Blobs.GetAsync(tenant, new BlobHash(hash)).ConfigureAwait(false));
     }
 }

@@ -52,6 +52,7 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? p
 
     public Task<IReadOnlyList<ExportedEvent>> ListEventsAsync(ExportedEvent? after) =>
         database.QueryAsync(
+            tenant,
             $"""
             SELECT number, id_hash, source_hash, content_hash, webhook, published_at, data IS NOT NULL AS has_data,
                 CASE WHEN length(data) <= {InboxTable.MaxSmallBytes} THEN data END AS small
@@ -70,7 +71,10 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? p
 
     /// <returns>Null if the event has been removed meanwhile.</returns>
     public Task<byte[]?> FindDataAsync(long number) =>
-        database.FindAsync<byte[]>($"SELECT data FROM iridium_event WHERE tenant = {Owner} AND number = {number}");
+        database.FindAsync<byte[]>(
+            tenant,
+            $"SELECT data FROM iridium_event WHERE tenant = {Owner} AND number = {number}"
+        );
 
     /// <summary>An archive does not have the redelivery of a timer or a send, so that needs a repair again.</summary>
     private static ProgramRun FailIfQueued(ProgramRun run) =>
@@ -89,6 +93,7 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? p
     /// <summary>Reads the runs of events, and other open ones. Rows of the inbox stand for queued runs.</summary>
     public Task<IReadOnlyList<ExportedRun>> ListRunsAsync(ExportedRun? after) =>
         database.QueryAsync(
+            tenant,
             $"""
             SELECT r.*, COALESCE(e.id_hash, 0) AS id_hash, COALESCE(e.source_hash, 0) AS source_hash,
                 COALESCE(e.content_hash, 0) AS content_hash
@@ -125,6 +130,7 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? p
     /// <summary>Reads the events of the inbox, those of each instance in their order.</summary>
     public Task<IReadOnlyList<InboxRow>> ListWaitingAsync(InboxRow? after) =>
         database.QueryAsync(
+            tenant,
             $"""
             SELECT n.target, {InboxTable.Columns(InboxTable.MaxSmallBytes)}
             FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
@@ -139,6 +145,7 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? p
     /// <summary>Returns a value that changes whenever an event enters or leaves the inbox.</summary>
     public Task<(long Rows, long? Latest)> SummarizeWaitingAsync() =>
         database.FindAsync(
+            tenant,
             $"""
             SELECT COUNT(*) AS total, MAX(number) AS latest FROM iridium_inbox WHERE tenant = {Owner} AND kind = 'event'
             """,

@@ -20,7 +20,7 @@ internal sealed class Exporter(
 
     private readonly ArchiveWriter _writer = new(destination);
     private readonly ArchiveRules _rules = new();
-    private readonly ProgramScanner _scanner = new(store.Database);
+    private readonly ProgramScanner _scanner = new(store.Database, tenant);
     private readonly HashSet<BlobHash> _blobs = [];
     private readonly Dictionary<string, int> _latestVersions = [];
 
@@ -86,7 +86,7 @@ internal sealed class Exporter(
         await announce([]).ConfigureAwait(false);
         await foreach (ProgramRecord[] page in ListAsync().Chunk(Page).ConfigureAwait(false))
         {
-            List<ProgramRecord> active = await store.Pauses.FenceAsync(page, now).ConfigureAwait(false);
+            List<ProgramRecord> active = await store.Pauses.FenceAsync(tenant, page, now).ConfigureAwait(false);
             if (active.Count > 0)
                 await announce(active).ConfigureAwait(false);
         }
@@ -231,11 +231,11 @@ internal sealed class Exporter(
     {
         if (!_blobs.Add(template))
             return;
-        byte[] bytes = await store.Blobs.GetAsync(template).ConfigureAwait(false);
+        byte[] bytes = await store.Blobs.GetAsync(tenant, template).ConfigureAwait(false);
         var image = new BlobHash(Template.Parser.ParseFrom(bytes).Image);
         if (_blobs.Add(image))
         {
-            byte[] code = await store.Blobs.GetAsync(image).ConfigureAwait(false);
+            byte[] code = await store.Blobs.GetAsync(tenant, image).ConfigureAwait(false);
             await WriteAsync(new() { Image = code.ToByteString() }).ConfigureAwait(false);
         }
         await WriteAsync(new() { Template = bytes.ToByteString() }).ConfigureAwait(false);

@@ -51,13 +51,17 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     public async Task StageAsync(ImportBatch batch, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        await database.WriteAsync("import", transaction => WriteAsync(transaction, batch)).ConfigureAwait(false);
+        await database
+            .WriteAsync(tenant, "import", transaction => WriteAsync(transaction, batch))
+            .ConfigureAwait(false);
         _stagedBatches++;
         database.Storage.Add(tenant, batch.StoredBytes);
         // These are counted too, or a failover that loses the last one would publish a truncated blob.
         foreach (Func<SqlTransaction, ValueTask<bool>> step in BlobTable.RemainingSteps(batch.Blobs))
         {
-            await database.WriteAsync("import", transaction => CountAsync(transaction, step)).ConfigureAwait(false);
+            await database
+                .WriteAsync(tenant, "import", transaction => CountAsync(transaction, step))
+                .ConfigureAwait(false);
             _stagedBatches++;
         }
         await RequireRoomAsync().ConfigureAwait(false);
@@ -74,7 +78,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     {
         try
         {
-            return await database.WriteAsync("import", WritePublicationAsync).ConfigureAwait(false);
+            return await database.WriteAsync(tenant, "import", WritePublicationAsync).ConfigureAwait(false);
         }
         catch (StoreUnavailableException outage)
         {
@@ -95,7 +99,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         await _renewing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
         {
-            await _imports.AbandonAsync(_id, TenantId).ConfigureAwait(false);
+            await _imports.AbandonAsync(tenant, _id, TenantId).ConfigureAwait(false);
             database.Storage.NoteChange(tenant);
             // The count that has refused the archive would refuse the tenant's calls too.
             if (_hasFilledTenant)

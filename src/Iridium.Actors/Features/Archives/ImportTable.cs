@@ -39,8 +39,7 @@ internal sealed class ImportTable(SqlDatabase database)
     }
 
     /// <inheritdoc cref="RequireNoneAsync(SqlTransaction, string)" path="/exception"/>
-    public Task RequireNoneAsync(string tenant) =>
-        database.ReadAsync(async transaction =>
+    public Task RequireNoneAsync(string tenant) => database.ReadAsync(tenant, async transaction =>
         {
             await RequireNoneAsync(transaction, tenant);
             return true;
@@ -48,7 +47,9 @@ internal sealed class ImportTable(SqlDatabase database)
 
     /// <summary>Whether a tenant counts as absent: no deployment, program or event of it is visible.</summary>
     public Task<bool> IsAbsentAsync(string tenant) =>
-        database.ReadAsync(async transaction => await FindDataAsync(transaction, TenantTable.IdOf(tenant)) is null);
+        database.ReadAsync(tenant, async transaction =>
+            await FindDataAsync(transaction, TenantTable.IdOf(tenant)) is null
+        );
 
     /// <summary>Registers an import. It waits for an earlier one of the tenant until that would have expired.</summary>
     /// <returns>The tenant's id.</returns>
@@ -59,7 +60,9 @@ internal sealed class ImportTable(SqlDatabase database)
         {
             while (await SweepAsync().ConfigureAwait(false))
                 cancellationToken.ThrowIfCancellationRequested();
-            Task<long?> insert = database.WriteAsync("import", transaction => TryInsertAsync(transaction, id, tenant));
+            Task<long?> insert = database.WriteAsync(tenant, "import", transaction =>
+                TryInsertAsync(transaction, id, tenant)
+            );
             if (await insert.ConfigureAwait(false) is { } tenantId)
                 return tenantId;
             await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
@@ -101,27 +104,31 @@ internal sealed class ImportTable(SqlDatabase database)
         using var timer = new PeriodicTimer(RenewInterval);
         while (await timer.WaitForNextTickAsync(cancellationToken).ConfigureAwait(false))
         {
-            Task renewal = database.WriteAsync("import", transaction => TryRenewAsync(transaction, id));
+            Task renewal = database.WriteAsync(NodeTask.Administration, "import", transaction =>
+                TryRenewAsync(transaction, id)
+            );
             await renewal.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
     /// <summary>Removes the rows of an import, unless it has been published.</summary>
-    public async Task AbandonAsync(long id, long tenant)
+    public async Task AbandonAsync(SqlAccount account, long id, long tenant)
     {
-        while (await RemovePageAsync(id, IsOpen).ConfigureAwait(false))
+        while (await RemovePageAsync(account, id, IsOpen).ConfigureAwait(false))
             continue;
         // Until they are swept, the archive's blobs would count against the tenant's next attempt.
-        await new BlobTable(database).SweepAllReleasedAsync(tenant).ConfigureAwait(false);
+        await new BlobTable(database).SweepAllReleasedAsync(account, tenant).ConfigureAwait(false);
     }
 
     /// <summary>Removes a page of the rows of an import that has expired.</summary>
     /// <returns>Whether more work may be waiting.</returns>
     public async Task<bool> SweepAsync()
     {
-        IReadOnlyList<long> expired = await database.QueryAsync<long>(Sweepable()).ConfigureAwait(false);
+        IReadOnlyList<long> expired = await database
+            .QueryAsync<long>(NodeTask.Housekeeping, Sweepable())
+            .ConfigureAwait(false);
         foreach (long id in expired)
-            await RemovePageAsync(id, HasExpired).ConfigureAwait(false);
+            await RemovePageAsync(NodeTask.Housekeeping, id, HasExpired).ConfigureAwait(false);
         return expired.Count > 0;
     }
 
@@ -195,8 +202,8 @@ internal sealed class ImportTable(SqlDatabase database)
 
     /// <param name="condition">What must still hold for the import once it is locked.</param>
     /// <returns>Whether the import has more rows.</returns>
-    private Task<bool> RemovePageAsync(long id, SqlText condition) =>
-        database.DeleteAsync(async transaction =>
+    private Task<bool> RemovePageAsync(SqlAccount account, long id, SqlText condition) =>
+        database.DeleteAsync(account, async transaction =>
         {
             // The locks are in the same order as in a transaction of the import itself.
             DeletionLog.Hold(transaction);

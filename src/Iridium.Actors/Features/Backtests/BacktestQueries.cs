@@ -23,6 +23,7 @@ internal sealed class BacktestQueries(SqlDatabase database, string tenant)
     /// <summary>Reads whole events by their numbers. Those that have been removed meanwhile are missing.</summary>
     public Task<IReadOnlyList<(long Number, StoredEvent Event)>> ReadAsync(long[] numbers) =>
         database.QueryAsync(
+            tenant,
             $"""
             SELECT number, data FROM iridium_event
             WHERE tenant = {TenantTable.IdOf(tenant)} AND number IN {numbers} AND id IS NOT NULL
@@ -31,11 +32,13 @@ internal sealed class BacktestQueries(SqlDatabase database, string tenant)
         );
 
     /// <summary>Returns the tenant's id, which no later tenant of its name gets; null if it has none.</summary>
-    public Task<long?> FindTenantAsync() => database.FindAsync<long?>($"SELECT {TenantTable.IdOf(tenant)} AS id");
+    public Task<long?> FindTenantAsync() =>
+        database.FindAsync<long?>(tenant, $"SELECT {TenantTable.IdOf(tenant)} AS id");
 
     /// <summary>Counts those of some events that have been neither erased nor removed.</summary>
     public Task<long> CountLoggedAsync(long[] numbers) =>
         database.FindAsync<long>(
+            tenant,
             $"""
             SELECT COUNT(*) FROM iridium_event
             WHERE tenant = {TenantTable.IdOf(tenant)} AND number IN {numbers} AND id IS NOT NULL
@@ -61,7 +64,7 @@ internal sealed class BacktestQueries(SqlDatabase database, string tenant)
             WHERE r.tenant = {TenantTable.IdOf(tenant)} AND r.event IN {events}
                 AND {Db.Unindexed("r.deployment")} = {deployment} AND {PackedInstanceTable.HasVersion}
             """;
-        return [.. (await database.QueryAsync(query, Read).ConfigureAwait(false)).OfType<RunOfEvent>()];
+        return [.. (await database.QueryAsync(tenant, query, Read).ConfigureAwait(false)).OfType<RunOfEvent>()];
 
         RunOfEvent? Read(SqlRow row)
         {
@@ -77,6 +80,7 @@ internal sealed class BacktestQueries(SqlDatabase database, string tenant)
 
     private Task<IReadOnlyList<RunOfEvent>> ListInCatalogAsync(string deployment, long[] events) =>
         database.QueryAsync(
+            tenant,
             $"""
             SELECT u.event, u.number, u.handler, {CatalogTable.Columns}
             FROM iridium_run u {Db.Index("iridium_run_event")}
@@ -92,6 +96,7 @@ internal sealed class BacktestQueries(SqlDatabase database, string tenant)
     {
         SqlText precedes = $"AND (e.published_at, e.number) < ({last?.PublishedAt}, {last?.Number})";
         return database.QueryAsync(
+            tenant,
             $"""
             SELECT e.number, e.published_at, {EventLog.HeaderColumns}, length(e.data) AS bytes
             {EventQueries.Logged(tenant, query)} {SqlText.If(last is not null, precedes)}

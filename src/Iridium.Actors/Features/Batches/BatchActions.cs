@@ -339,9 +339,7 @@ internal sealed class BatchActions(
         using var permit = await SemaphorePermit.TakeAsync(tenant.ResultRead, default).ConfigureAwait(false);
         try
         {
-            StoredResult? stored = await store
-                .Results.FindAsync(row.Instance, key, node.Clock.Now)
-                .ConfigureAwait(false);
+            StoredResult? stored = await store.Results.FindAsync(row, key, node.Clock.Now).ConfigureAwait(false);
             return stored is null ? null : CallResult.Parser.ParseFrom(stored.Data.Span);
         }
         catch (InvalidProtocolBufferException)

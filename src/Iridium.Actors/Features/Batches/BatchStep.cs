@@ -33,7 +33,7 @@ internal sealed class BatchStep(JobRecord job, ClientContext context, NodeServic
         else if (batch.Action is JobAction.Retry or JobAction.Cancel)
             CallAdmission.ThrowIfSuspended(tenant);
         if (batch.Action == JobAction.Delete)
-            await store.Deletions.PurgeTenantAsync(job.TenantId).ConfigureAwait(false);
+            await store.Deletions.PurgeTenantAsync(job.Description.Tenant, job.TenantId).ConfigureAwait(false);
         var selector = new BatchSelector(Tenant, context, batch, isExact: true);
         IReadOnlyList<SelectedProgram> selected = await store.Batches.ListSelectedAsync(job).ConfigureAwait(false);
         // A program that does not answer must not keep the others from their turn.

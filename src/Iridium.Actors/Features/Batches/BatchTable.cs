@@ -49,7 +49,7 @@ internal sealed class BatchTable(SqlDatabase database)
         string? key,
         string fingerprint,
         int? maxRunning
-    ) => database.WriteAsync<JobRecord?>("job", async transaction =>
+    ) => database.WriteAsync<JobRecord?>(job.Description.Tenant, "job", async transaction =>
         {
             JobDescription batch = job.Description;
             if (await TenantTable.LockAsync(transaction, batch.Tenant) is not { } tenant)
@@ -74,10 +74,11 @@ internal sealed class BatchTable(SqlDatabase database)
 
     /// <returns>Null if the batch has ended.</returns>
     public Task<byte[]?> ReadDefinitionAsync(JobRecord job) =>
-        database.FindAsync<byte[]>($"SELECT definition FROM iridium_job WHERE id = {job.Id}");
+        database.FindAsync<byte[]>(job.Description.Tenant, $"SELECT definition FROM iridium_job WHERE id = {job.Id}");
 
     public Task<IReadOnlyList<SelectedProgram>> ListSelectedAsync(JobRecord job) =>
         database.QueryAsync(
+            job.Description.Tenant,
             $"""
             SELECT name, instance, attempts, selected_at FROM iridium_outcome {Db.Index("iridium_outcome_status")}
             WHERE tenant = {job.TenantId} AND job = {job.Id} AND status = 'selected' ORDER BY name
@@ -99,6 +100,7 @@ internal sealed class BatchTable(SqlDatabase database)
         int limit
     ) =>
         database.QueryAsync(
+            job.Description.Tenant,
             $"""
             SELECT name, status, detail FROM iridium_outcome WHERE tenant = {job.TenantId} AND job = {job.Id}
                 AND name > {after}
@@ -126,8 +128,8 @@ internal sealed class BatchTable(SqlDatabase database)
     )
     {
         return job.Description.Action == JobAction.Delete
-            ? database.DeleteAsync(RecordAsync)
-            : database.WriteAsync("job", RecordAsync);
+            ? database.DeleteAsync(job.Description.Tenant, RecordAsync)
+            : database.WriteAsync(job.Description.Tenant, "job", RecordAsync);
 
         async ValueTask<List<BatchDecision>> RecordAsync(SqlTransaction transaction)
         {

@@ -20,7 +20,7 @@ internal sealed class HistoryLoader(NodeServices node, ProgramRecord program)
     {
         ProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
         StoredHistory stored = program.Packed?.History
-            ?? await store.History.LoadAllAsync(program.Instance, allowsDamage).ConfigureAwait(false);
+            ?? await store.History.LoadAllAsync(program, allowsDamage).ConfigureAwait(false);
         // It may have been packed since its row was read.
         if (stored is { Snapshots: [], Entries: [] })
             stored = (await store.PackedInstances.FindAsync(program.Id).ConfigureAwait(false))?.Packed!.History
@@ -32,7 +32,7 @@ internal sealed class HistoryLoader(NodeServices node, ProgramRecord program)
     public async Task<RecordedHistory> LoadLatestAsync()
     {
         ProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
-        StoredProgram stored = await store.History.LoadAsync(program.Instance).ConfigureAwait(false);
+        StoredProgram stored = await store.History.LoadAsync(program).ConfigureAwait(false);
         var history = new StoredHistory(stored.Snapshot is { } snapshot ? [snapshot] : [], stored.Entries);
         return await AddCodeAsync(history).ConfigureAwait(false);
     }

@@ -100,7 +100,10 @@ internal sealed class Deployer(
                 $"'{name}' has only one version, so there is nothing to roll back to."
             );
         Template template = await node.Catalog.GetTemplateAsync(tenant, earlier.Template.Hex).ConfigureAwait(false);
-        var image = new ProgramImage(template.File, await store.Blobs.GetAsync(earlier.Image).ConfigureAwait(false));
+        var image = new ProgramImage(
+            template.File,
+            await store.Blobs.GetAsync(tenant, earlier.Image).ConfigureAwait(false)
+        );
         return await PrepareAsync(image, template, current, template.Warnings, earlier.Version).ConfigureAwait(false);
     }
 
@@ -109,7 +112,10 @@ internal sealed class Deployer(
     {
         DeploymentRecord latest = await ReadAsync().ConfigureAwait(false);
         Template template = await node.Catalog.GetTemplateAsync(tenant, latest.Template.Hex).ConfigureAwait(false);
-        var image = new ProgramImage(template.File, await store.Blobs.GetAsync(latest.Image).ConfigureAwait(false));
+        var image = new ProgramImage(
+            template.File,
+            await store.Blobs.GetAsync(tenant, latest.Image).ConfigureAwait(false)
+        );
         return await PrepareAsync(image, template, latest, template.Warnings, rolledBackTo: 0).ConfigureAwait(false);
     }
 
@@ -431,7 +437,7 @@ internal sealed class Deployer(
     }
 
     private async Task<bool> IsDamagedAsync(BlobHash blob) =>
-        await store.Blobs.FindDamageAsync(blob).ConfigureAwait(false) is not null;
+        await store.Blobs.FindDamageAsync(tenant, blob).ConfigureAwait(false) is not null;
 
     private async Task<string?> FindObstacleAsync(Candidate candidate, ImageSummary summary)
     {

@@ -47,7 +47,8 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
     /// Adds a version if it directly follows the latest one. The first creates its tenant if necessary.
     /// </summary>
     /// <returns>Whether it was added.</returns>
-    public Task<bool> AddAsync(DeploymentRecord deployment) => database.WriteAsync("deploy", async transaction =>
+    public Task<bool> AddAsync(DeploymentRecord deployment) =>
+        database.WriteAsync(deployment.Tenant, "deploy", async transaction =>
         {
             (_, string name, int version, _, _, _) = deployment;
             // A later version must not bring back a tenant that has been deleted during its plan.
@@ -102,6 +103,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
     /// <param name="version">Null for the latest.</param>
     public Task<DeploymentRecord?> FindAsync(string tenant, string name, int? version = null) =>
         database.FindAsync(
+            tenant,
             $"""
             {Select(tenant)} AND name = {name} AND version BETWEEN {version ?? 0} AND {version ?? int.MaxValue}
             ORDER BY version DESC LIMIT 1
@@ -112,6 +114,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
     /// <summary>Reads one page of latest versions, ordered by name.</summary>
     public Task<IReadOnlyList<DeploymentRecord>> ListAsync(string tenant, string? after, int limit) =>
         database.QueryAsync(
+            tenant,
             $"""
             {Select(tenant)} AND name > {after ?? ""} AND version = (SELECT MAX(v.version) FROM iridium_deployment v
                 WHERE v.tenant = d.tenant AND v.name = d.name)
@@ -122,18 +125,19 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
 
     /// <summary>Reads all versions, the oldest first.</summary>
     public Task<IReadOnlyList<DeploymentRecord>> ListVersionsAsync(string tenant, string name) =>
-        database.QueryAsync(SelectVersions(tenant, name), Read);
+        database.QueryAsync(tenant, SelectVersions(tenant, name), Read);
 
     /// <summary>Reads one page of versions, the oldest first.</summary>
     public Task<IReadOnlyList<DeploymentRecord>> ListVersionsAsync(string tenant, string name, int after, int limit) =>
         database.QueryAsync(
+            tenant,
             $"{Select(tenant)} AND name = {name} AND version > {after} ORDER BY version LIMIT {limit}",
             Read
         );
 
     /// <summary>Reads the latest versions, the newest first.</summary>
     public Task<IReadOnlyList<DeploymentRecord>> ListLatestVersionsAsync(string tenant, string name, int limit) =>
-        database.QueryAsync($"{Select(tenant)} AND name = {name} ORDER BY version DESC LIMIT {limit}", Read);
+        database.QueryAsync(tenant, $"{Select(tenant)} AND name = {name} ORDER BY version DESC LIMIT {limit}", Read);
 
     /// <summary>
     /// Returns the versions that programs which have not ended are on, in ascending order, without counting the
@@ -141,12 +145,14 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
     /// </summary>
     public Task<IReadOnlyList<int>> ListUsedVersionsAsync(string tenant, string name) =>
         database.QueryAsync<int>(
+            tenant,
             $"SELECT DISTINCT o.version {Origins(tenant, name)} AND EXISTS (SELECT 1 {NotEnded}) ORDER BY o.version"
         );
 
     /// <summary>Reads those of all tenants that are not being deleted, and an index entry for each instance.</summary>
     public Task<IReadOnlyList<UsedVersion>> ListAllUsedAsync() =>
         database.QueryAsync<UsedVersion>(
+            NodeTask.Administration,
             $"""
             SELECT t.name AS tenant, u.deployment, u.version AS number, u.template, u.old_calls,
                 CAST(SUM(u.instances) AS BIGINT) AS instances
@@ -176,6 +182,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
     /// <param name="rejectedVersion">The version whose rejections are counted.</param>
     public Task<IReadOnlyList<VersionUsage>> CountInstancesAsync(string tenant, string name, int rejectedVersion) =>
         database.QueryAsync<VersionUsage>(
+            tenant,
             $"""
             SELECT version, CAST(SUM(instances) AS BIGINT) AS instances, CAST(SUM(rejected) AS BIGINT) AS rejected
             FROM (

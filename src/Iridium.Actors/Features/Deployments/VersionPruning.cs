@@ -42,9 +42,13 @@ internal sealed class VersionPruning(SqlDatabase database, DateTimeOffset now, T
     public async Task<bool> SweepAsync()
     {
         SqlText due = $"FROM iridium_deployment WHERE check_at <= {now} ORDER BY check_at LIMIT {PageSize}";
-        var page = await database.QueryAsync<Candidate>($"SELECT tenant, name, version {due}").ConfigureAwait(false);
+        var page = await database
+            .QueryAsync<Candidate>(NodeTask.Housekeeping, $"SELECT tenant, name, version {due}")
+            .ConfigureAwait(false);
         foreach (Candidate version in page)
-            await database.WriteAsync("sweep", transaction => CheckAsync(transaction, version)).ConfigureAwait(false);
+            await database
+                .WriteAsync(NodeTask.Housekeeping, "sweep", transaction => CheckAsync(transaction, version))
+                .ConfigureAwait(false);
         return page.Count == PageSize;
     }
 

@@ -69,7 +69,7 @@ internal sealed class CallRedeliveries(SqlDatabase database, TimeSpan retention)
     /// <summary>Queues a job's next calls.</summary>
     /// <returns>How many it has found; 0 if none is left.</returns>
     public Task<int> StepAsync(JobRecord job, RedeliveryScope scope, int limit, DateTimeOffset now) =>
-        database.WriteAsync("job", async transaction =>
+        database.WriteAsync(job.Description.Tenant, "job", async transaction =>
         {
             SqlText next = $"SELECT r.number, r.instance {FailedIn(scope)} ORDER BY +r.number LIMIT {limit}";
             List<FailedCall> page = await transaction.QueryAsync<FailedCall>(next);
@@ -97,7 +97,8 @@ internal sealed class CallRedeliveries(SqlDatabase database, TimeSpan retention)
 
     /// <summary>Ends the run of a call that another program has accepted, or that has been refused for good.</summary>
     /// <returns>False if the row is gone.</returns>
-    public Task<bool> CompleteAsync(InboxRow row, Failed? refusal) => database.WriteAsync("inbox", async transaction =>
+    public Task<bool> CompleteAsync(InboxRow row, Failed? refusal) =>
+        database.WriteAsync(row.Target.Tenant, "inbox", async transaction =>
         {
             SqlText tenant = TenantTable.IdOf(row.Target.Tenant);
             QueuedCall? run = await transaction.FindAsync<QueuedCall>(

@@ -142,8 +142,8 @@ internal sealed class EventLog(SqlDatabase database)
     }
 
     /// <returns>Null for each tenant that needs a transaction of its own.</returns>
-    private Task<List<Publication>?[]> AppendSharedAsync(Share[] shares) =>
-        database.WriteAsync("publish", async transaction =>
+    private Task<List<Publication>?[]> AppendSharedAsync(SqlAccount shared, Share[] shares) =>
+        database.WriteAsync(shared, "publish", async transaction =>
         {
             transaction.KeepPlans();
             EventAppender[] appenders = Array.ConvertAll(shares, share => new EventAppender(
@@ -169,7 +169,7 @@ internal sealed class EventLog(SqlDatabase database)
         });
 
     private Task<List<Publication>> AppendAloneAsync(string tenant, StoredEvent[] distinct, DateTimeOffset now) =>
-        database.WriteAsync("publish", async transaction =>
+        database.WriteAsync(tenant, "publish", async transaction =>
         {
             if (await TryAppendAsync(transaction, tenant, distinct, now) is { } appended)
                 return appended;
@@ -235,6 +235,7 @@ internal sealed class EventLog(SqlDatabase database)
     {
         await database
             .DeleteAsync(
+                NodeTask.Housekeeping,
                 $"""
                 UPDATE iridium_tenant SET pruned_before = {before}
                 WHERE id = {tenant} AND (pruned_before IS NULL OR pruned_before < {before})
@@ -243,16 +244,19 @@ internal sealed class EventLog(SqlDatabase database)
             .ConfigureAwait(false);
         SqlText calls = $"{RunTable.OldestOfCalls(tenant)} LIMIT {RemovalPage}";
         SqlText deletion = $"DELETE FROM iridium_run WHERE {Db.Rows(calls)} AND started_at < {before}";
-        while (await database.DeleteAsync(deletion).ConfigureAwait(false) > 0)
+        while (await database.DeleteAsync(NodeTask.Housekeeping, deletion).ConfigureAwait(false) > 0)
             continue;
         IAsyncEnumerable<Logged> oldest = Paging.ReadAllAsync<Logged>(RemovalPage, ReadAfter, CancellationToken.None);
         await foreach (long[] page in oldest.Select(one => one.Number).Chunk(RemovalPage).ConfigureAwait(false))
             await database
-                .DeleteAsync(transaction => RemoveAsync(transaction, tenant, page, endedBy: null))
+                .DeleteAsync(NodeTask.Housekeeping, transaction =>
+                    RemoveAsync(transaction, tenant, page, endedBy: null)
+                )
                 .ConfigureAwait(false);
 
         Task<IReadOnlyList<Logged>> ReadAfter(Logged? last) =>
             database.QueryAsync<Logged>(
+                NodeTask.Housekeeping,
                 $"""
                 SELECT e.published_at, e.number FROM iridium_event e {Db.Index("iridium_event_log")}
                 WHERE e.tenant = {tenant} AND e.data IS NOT NULL AND e.published_at < {before} AND {IsFinished}
@@ -271,7 +275,7 @@ internal sealed class EventLog(SqlDatabase database)
     {
         DateTimeOffset aged = HistoryRetention.Cutoff(now, Retention);
         SqlText pruned = $"SELECT pruned_before FROM iridium_tenant WHERE name = {tenant} AND pruned_before > {aged}";
-        return await database.FindAsync<DateTimeOffset?>(pruned).ConfigureAwait(false) ?? aged;
+        return await database.FindAsync<DateTimeOffset?>(tenant, pruned).ConfigureAwait(false) ?? aged;
     }
 
     /// <summary>Removes a page of the events and the ids that have passed their age limits.</summary>
@@ -283,10 +287,12 @@ internal sealed class EventLog(SqlDatabase database)
                 WHERE u.tenant = e.tenant AND u.event = e.number) AS ended_at
             FROM iridium_event e WHERE expires_at <= {now} ORDER BY expires_at LIMIT {RemovalPage}
             """;
-        IReadOnlyList<Aged> page = await database.QueryAsync<Aged>(aged).ConfigureAwait(false);
+        IReadOnlyList<Aged> page = await database.QueryAsync<Aged>(NodeTask.Housekeeping, aged).ConfigureAwait(false);
         foreach (IGrouping<long, Aged> ofTenant in page.GroupBy(one => one.Tenant))
             await database
-                .DeleteAsync(transaction => ExpireAsync(transaction, ofTenant.Key, [.. ofTenant]))
+                .DeleteAsync(NodeTask.Housekeeping, transaction =>
+                    ExpireAsync(transaction, ofTenant.Key, [.. ofTenant])
+                )
                 .ConfigureAwait(false);
         return page.Count == RemovalPage;
 
@@ -398,13 +404,19 @@ internal sealed class EventLog(SqlDatabase database)
         SqlText surplus = $"COUNT(*) - CASE WHEN webhook IS NULL THEN {most} ELSE {most / WebhookDivisor} END";
         SqlText query =
             $"SELECT COALESCE(webhook, '') AS webhook, {surplus} AS ids {ids} GROUP BY iridium_event.webhook";
-        foreach ((string webhook, long count) in await database.QueryAsync<Surplus>(query).ConfigureAwait(false))
+        foreach (
+            (string webhook, long count) in await database
+                .QueryAsync<Surplus>(NodeTask.Housekeeping, query)
+                .ConfigureAwait(false)
+        )
         {
             for (long left = count; left > 0; left -= 10 * RemovalPage)
             {
                 long limit = Math.Min(left, 10 * RemovalPage);
                 SqlText oldest = $"{ids} AND COALESCE(webhook, '') = {webhook} ORDER BY number LIMIT {limit}";
-                await database.DeleteAsync($"DELETE FROM iridium_event WHERE {Db.Rows(oldest)}").ConfigureAwait(false);
+                await database
+                    .DeleteAsync(NodeTask.Housekeeping, $"DELETE FROM iridium_event WHERE {Db.Rows(oldest)}")
+                    .ConfigureAwait(false);
             }
         }
     }

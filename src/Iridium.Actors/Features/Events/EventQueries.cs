@@ -68,6 +68,7 @@ internal sealed class EventQueries(SqlDatabase database)
             """;
         int maxBytes = query.OmitsData ? 0 : InboxTable.MaxSmallBytes;
         return database.QueryAsync(
+            tenant,
             $"""
             SELECT e.number, r.number AS run, r.program, r.handler, {EventLog.HeaderColumns}, e.published_at,
                 CASE WHEN length(e.data) <= {maxBytes} THEN e.data END AS whole,
@@ -81,18 +82,20 @@ internal sealed class EventQueries(SqlDatabase database)
     /// <returns>The serialized event; null if it has been removed.</returns>
     public Task<byte[]?> ReadAsync(string tenant, long number) =>
         database.FindAsync<byte[]>(
+            tenant,
             $"SELECT data FROM iridium_event WHERE tenant = {TenantTable.IdOf(tenant)} AND number = {number}"
         );
 
     /// <summary>Counts the waiting events that match.</summary>
     public Task<long> CountWaitingAsync(string tenant, EventQuery query) =>
         database.FindAsync<long>(
+            tenant,
             $"SELECT COUNT(DISTINCT event) FROM (SELECT r.event {Waiting(tenant, query)}) waiting"
         );
 
     /// <summary>Returns when the oldest event of a tenant's log was stored.</summary>
     public Task<DateTimeOffset?> FindStartAsync(string tenant) =>
-        database.FindAsync<DateTimeOffset?>($"SELECT e.published_at {Logged(tenant, new())} {InOrder} LIMIT 1");
+        database.FindAsync<DateTimeOffset?>(tenant, $"SELECT e.published_at {Logged(tenant, new())} {InOrder} LIMIT 1");
 
     private static SqlText IsQueued(string tenant, EventQuery query) =>
         $"""

@@ -141,7 +141,7 @@ internal sealed class EventRouter(SqlDatabase database)
                     AND routing <> {current.Routing}
                 ORDER BY target, kind, position LIMIT {ReroutePage}
                 """;
-            IReadOnlyList<StaleRow> page = await database.QueryAsync<StaleRow>(stale).ConfigureAwait(false);
+            IReadOnlyList<StaleRow> page = await database.QueryAsync<StaleRow>(tenant, stale).ConfigureAwait(false);
             long[] events = [.. page.Select(row => row.Event).Distinct()];
             if (events.Length == 0 || !await RerouteAsync(tenant, current, events, pin: null).ConfigureAwait(false))
                 return events.Length == 0;
@@ -157,7 +157,7 @@ internal sealed class EventRouter(SqlDatabase database)
     /// <summary>Cancels a page of the waiting events that match.</summary>
     /// <returns>The number of each run.</returns>
     public Task<long[]> DiscardAsync(string tenant, EventQuery query) =>
-        database.DeleteAsync<long[]>(async transaction =>
+        database.DeleteAsync<long[]>(tenant, async transaction =>
         {
             if (await TenantTable.LockAsync(transaction, tenant) is not { } id)
                 return [];
@@ -237,7 +237,7 @@ internal sealed class EventRouter(SqlDatabase database)
         Subscriber current,
         long[] events,
         (EventRoute Route, int Version)? pin
-    ) => database.WriteAsync("reroute", async transaction =>
+    ) => database.WriteAsync(tenant, "reroute", async transaction =>
         {
             SqlQuery<long> locked = transaction.Add<long>(
                 $"SELECT id FROM iridium_tenant WHERE name = {tenant} {Db.Lock}"

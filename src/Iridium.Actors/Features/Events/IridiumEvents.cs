@@ -183,7 +183,9 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
         ArgumentNullException.ThrowIfNull(subject);
         EventNames.ValidateSubject(subject);
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        await store.Database.ReadAsync(read => PauseTable.RequireNoTransferAsync(read, tenant)).ConfigureAwait(false);
+        await store
+            .Database.ReadAsync(tenant, read => PauseTable.RequireNoTransferAsync(read, tenant))
+            .ConfigureAwait(false);
         var eraser = new SubjectEraser(store.Database, tenant, subject);
         long count = await ErasePagesAsync().ConfigureAwait(false);
         if (await eraser.AwaitCreationsAsync().WaitAsync(cancellationToken).ConfigureAwait(false))

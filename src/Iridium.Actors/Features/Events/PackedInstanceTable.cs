@@ -122,12 +122,12 @@ internal sealed class PackedInstanceTable(SqlDatabase database)
             return null;
         SqlText query =
             $"SELECT {Columns} FROM iridium_run r CROSS JOIN iridium_deployment d WHERE {IsOf(id)} AND {HasVersion}";
-        return await database.FindAsync(query, row => Read(row, id.Tenant)).ConfigureAwait(false);
+        return await database.FindAsync(id.Tenant, query, row => Read(row, id.Tenant)).ConfigureAwait(false);
     }
 
     /// <summary>Removes an instance, and returns whether there was one. Its run stays.</summary>
     public async Task<bool> DeleteAsync(ProgramId id) =>
-        await database.DeleteAsync(Deletion(IsOf(id))).ConfigureAwait(false) > 0;
+        await database.DeleteAsync(id.Tenant, Deletion(IsOf(id))).ConfigureAwait(false) > 0;
 
     private static SqlText IsOf(ProgramId id) => $"r.tenant = {TenantTable.IdOf(id.Tenant)} AND r.program = {id.Name}";
 

@@ -70,28 +70,31 @@ internal sealed class Redeliveries(SqlDatabase database)
         return options.Again
             ? scope with
             {
-                Calls = await database.FindAsync<long>(calls).ConfigureAwait(false),
+                Calls = await database.FindAsync<long>(tenant, calls).ConfigureAwait(false),
             }
             : scope;
 
         Task<long> LastAsync(string table) =>
             database.FindAsync<long>(
+                tenant,
                 $"SELECT MAX(number) FROM {SqlText.Raw(table)} WHERE tenant = {TenantTable.IdOf(tenant)}"
             );
     }
 
     /// <returns>Null if the job has ended.</returns>
     public Task<RedeliveryScope?> FindScopeAsync(JobRecord job) =>
-        database.FindAsync($"SELECT definition FROM iridium_job WHERE id = {job.Id} AND definition IS NOT NULL", row =>
-            JsonSerializer.Deserialize<RedeliveryScope>(row.Bytes("definition"))!
+        database.FindAsync(
+            job.Description.Tenant,
+            $"SELECT definition FROM iridium_job WHERE id = {job.Id} AND definition IS NOT NULL",
+            row => JsonSerializer.Deserialize<RedeliveryScope>(row.Bytes("definition"))!
         );
 
     public Task<long> CountAsync(RedeliveryScope scope) =>
-        database.FindAsync<long>($"SELECT COUNT(*) {EventsOf(scope, after: 0)}");
+        database.FindAsync<long>(scope.Tenant, $"SELECT COUNT(*) {EventsOf(scope, after: 0)}");
 
     /// <exception cref="QuotaExceededException">The tenant has <paramref name="maxRunning"/> jobs.</exception>
     public Task StartAsync(JobRecord job, RedeliveryScope scope, int? maxRunning) =>
-        database.WriteAsync("job", async transaction =>
+        database.WriteAsync(job.Description.Tenant, "job", async transaction =>
         {
             await TenantTable.LockAsync(transaction, scope.Tenant);
             await PauseTable.RequireNoTransferAsync(transaction, scope.Tenant);
@@ -139,7 +142,7 @@ internal sealed class Redeliveries(SqlDatabase database)
 
     /// <summary>Returns the events that follow one, and changes nothing.</summary>
     public Task<List<ExaminedEvent>> ExamineAsync(RedeliveryScope scope, long after, int limit) =>
-        database.ReadAsync(transaction => ExamineAsync(transaction, scope, after, limit));
+        database.ReadAsync(scope.Tenant, transaction => ExamineAsync(transaction, scope, after, limit));
 
     /// <summary>Returns the number of the last event that a job has examined.</summary>
     public static long PositionOf(JobRecord job) => JobRecord.ParseId(job.After ?? "") ?? 0;
@@ -147,7 +150,7 @@ internal sealed class Redeliveries(SqlDatabase database)
     /// <summary>Queues a job's next events, unless another node has taken this step or the job has ended.</summary>
     /// <returns>The events that it has examined.</returns>
     public Task<List<ExaminedEvent>> StepAsync(JobRecord job, RedeliveryScope scope, int limit, DateTimeOffset now) =>
-        database.WriteAsync<List<ExaminedEvent>>("job", async transaction =>
+        database.WriteAsync<List<ExaminedEvent>>(job.Description.Tenant, "job", async transaction =>
         {
             // A deletion also locks programs before their tenant.
             Dictionary<long, ProgramRecord> programs = await LockProgramsAsync(transaction, scope, job, limit);

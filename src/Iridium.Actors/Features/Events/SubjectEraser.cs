@@ -24,13 +24,12 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
     private sealed record Found(long[] Instances, string[] Targets, bool IsComplete);
 
     /// <returns>How many events it has removed, and whether it must be called again.</returns>
-    public Task<(int Events, bool HasMore)> ErasePageAsync() => database.DeleteAsync(ErasePageAsync);
+    public Task<(int Events, bool HasMore)> ErasePageAsync() => database.DeleteAsync(tenant, ErasePageAsync);
 
     /// <summary>Waits for the creations that the erasure could not see, because they had not been committed.</summary>
     /// <remarks>Later ones see the deletions of their names. No program is locked, which a creation may need.</remarks>
     /// <returns>Whether the subject has an instance again.</returns>
-    public Task<bool> AwaitCreationsAsync() =>
-        database.DeleteAsync(async transaction =>
+    public Task<bool> AwaitCreationsAsync() => database.DeleteAsync(tenant, async transaction =>
         {
             if (await transaction.FindAsync<long?>($"SELECT {_tenant} AS id") is not { } id)
                 return false;
@@ -41,11 +40,11 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
     /// <summary>Removes the data of the deleted instances, and their unnamed children.</summary>
     public async Task PurgeAsync()
     {
-        if (await database.FindAsync<long?>($"SELECT {_tenant} AS id").ConfigureAwait(false) is not { } id)
+        if (await database.FindAsync<long?>(tenant, $"SELECT {_tenant} AS id").ConfigureAwait(false) is not { } id)
             return;
-        await new Deletions(database).PurgeTenantAsync(id).ConfigureAwait(false);
+        await new Deletions(database).PurgeTenantAsync(tenant, id).ConfigureAwait(false);
         database.Storage.NoteChange(tenant);
-        await database.ScrubAsync().ConfigureAwait(false);
+        await database.ScrubAsync(tenant).ConfigureAwait(false);
     }
 
     /// <summary>Returns those of some events that must stay, because only they lead an erasure to a child.</summary>

@@ -1,3 +1,4 @@
+using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Store.Sql;
 
 namespace Iridium.Actors.Features.Events;
@@ -23,6 +24,7 @@ internal sealed record TenantBacklog(
             FROM iridium_run r {Db.Index("iridium_run_status")} WHERE r.tenant = t.id AND r.status <> 'succeeded'
             """;
         return database.QueryAsync(
+            NodeTask.Administration,
             $"""
             SELECT t.name, t.stored_bytes, t.max_stored_bytes,
                 (SELECT COUNT(*) {runs} AND r.status = 'queued') AS waiting,

@@ -68,12 +68,12 @@ internal sealed class FailureInbox(SqlDatabase database)
     public async Task DrainAsync(string tenant)
     {
         SqlText any = $"SELECT tenant FROM iridium_occurrence WHERE tenant = {TenantTable.IdOf(tenant)} LIMIT 1";
-        IReadOnlyList<long> found = await database.QueryAsync<long>(any).ConfigureAwait(false);
+        IReadOnlyList<long> found = await database.QueryAsync<long>(tenant, any).ConfigureAwait(false);
         try
         {
             bool hasMore = found.Count > 0;
             for (int page = 0; hasMore && page < MaxPagesPerRead; page++)
-                hasMore = await GroupPageAsync(found[0]).ConfigureAwait(false);
+                hasMore = await GroupPageAsync(tenant, found[0]).ConfigureAwait(false);
         }
         catch (StoreUnavailableException)
         {
@@ -82,8 +82,8 @@ internal sealed class FailureInbox(SqlDatabase database)
     }
 
     /// <returns>Whether the tenant may have more.</returns>
-    public Task<bool> GroupPageAsync(long tenant) =>
-        database.WriteAsync("failures", transaction => GroupPageAsync(transaction, tenant));
+    public Task<bool> GroupPageAsync(SqlAccount account, long tenant) =>
+        database.WriteAsync(account, "failures", transaction => GroupPageAsync(transaction, tenant));
 
     private static async ValueTask<bool> GroupPageAsync(SqlTransaction transaction, long tenant)
     {

@@ -52,11 +52,11 @@ internal sealed class FailureTable(SqlDatabase database)
     {
         SqlText ofDeployment = SqlText.If(query.Deployment is [_, ..], $"AND f.deployment = {query.Deployment}");
         SqlText condition = $"f.last_at >= {query.Since ?? DateTimeOffset.UnixEpoch} {ofDeployment}";
-        return database.ReadAsync(transaction => ReadAsync(transaction, tenant, query.Since, condition));
+        return database.ReadAsync(tenant, transaction => ReadAsync(transaction, tenant, query.Since, condition));
     }
 
     public Task<FailureGroup?> FindAsync(string tenant, string id, DateTimeOffset? since) =>
-        database.ReadAsync(async transaction =>
+        database.ReadAsync(tenant, async transaction =>
         {
             if (await ReadAsync(transaction, tenant, since, $"f.id = {id}") is not [var group])
                 return null;
@@ -134,11 +134,13 @@ internal sealed class FailureTable(SqlDatabase database)
     {
         DateTimeOffset expiry = now - Retention;
 
-        IReadOnlyList<long> tenants = await database.QueryAsync<long>(Sweepable(now)).ConfigureAwait(false);
+        IReadOnlyList<long> tenants = await database
+            .QueryAsync<long>(NodeTask.Housekeeping, Sweepable(now))
+            .ConfigureAwait(false);
         foreach (long tenant in tenants)
         {
             await database
-                .WriteAsync("sweep", async transaction =>
+                .WriteAsync(NodeTask.Housekeeping, "sweep", async transaction =>
                 {
                     TenantTable.Lock(transaction, tenant);
                     await MergeMinutesAsync(transaction, tenant, now - MinuteRetention);

@@ -60,14 +60,17 @@ internal sealed class HealthNotices(SqlDatabase database)
         if (!HasHandler || _registeredIn == generation)
             return;
         await database
-            .ExecuteAsync("health", $"UPDATE iridium_store SET has_health_handler = TRUE WHERE NOT has_health_handler")
+            .ExecuteAsync(
+                NodeTask.Settings,
+                "health",
+                $"UPDATE iridium_store SET has_health_handler = TRUE WHERE NOT has_health_handler"
+            )
             .ConfigureAwait(false);
         _registeredIn = generation;
     }
 
     /// <summary>Removes a row that has been handled, and makes the next one of its subject due.</summary>
-    public Task<bool> CompleteAsync(InboxRow row) =>
-        database.DeleteAsync(async transaction =>
+    public Task<bool> CompleteAsync(InboxRow row) => database.DeleteAsync(row.Target.Tenant, async transaction =>
         {
             if (await TenantTable.LockAsync(transaction, row.Target.Tenant) is not { } tenant)
                 return true;

@@ -73,7 +73,9 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
         IReadOnlyList<Work> found = await FindWorkAsync(now).ConfigureAwait(false);
         bool hasMore = false;
         foreach (Work work in found.Where(IsUngrouped))
-            hasMore |= await store.FailureInbox.GroupPageAsync(work.Tenant).ConfigureAwait(false);
+            hasMore |= await store
+                .FailureInbox.GroupPageAsync(NodeTask.Housekeeping, work.Tenant)
+                .ConfigureAwait(false);
         if (found.Any(IsUngrouped))
             found = await FindWorkAsync(now).ConfigureAwait(false);
         IEnumerable<Work> changes = found
@@ -83,7 +85,7 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
             .SelectMany(ofTenant => ofTenant.Take(MaxChangesOfTenant));
         foreach (Work work in changes)
             hasMore |= await store
-                .Database.WriteAsync("health", transaction => ApplyAsync(transaction, work, now))
+                .Database.WriteAsync(NodeTask.Housekeeping, "health", transaction => ApplyAsync(transaction, work, now))
                 .ConfigureAwait(false);
         return hasMore;
 
@@ -120,7 +122,7 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
             """;
 
     private Task<IReadOnlyList<Work>> FindWorkAsync(DateTimeOffset now) =>
-        store.Database.QueryAsync<Work>(Sweepable(now));
+        store.Database.QueryAsync<Work>(NodeTask.Housekeeping, Sweepable(now));
 
     /// <summary>Returns the query by which the sweep finds its work.</summary>
     public SqlText Sweepable(DateTimeOffset now) =>

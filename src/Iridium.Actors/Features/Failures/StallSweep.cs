@@ -70,15 +70,21 @@ internal sealed class StallSweep(ProgramStore store)
                 AND (d.stall = 'suspected' OR NOT {IsWaiting(now)})
             """;
         bool hasChanged = false;
-        foreach (Candidate one in await store.Database.QueryAsync<Candidate>(candidates).ConfigureAwait(false))
+        foreach (
+            Candidate one in await store
+                .Database.QueryAsync<Candidate>(NodeTask.Housekeeping, candidates)
+                .ConfigureAwait(false)
+        )
         {
             // A schedule can stay blocked for weeks, and must not take its tenant's lock at each pass.
             if (
-                await store.Database.ReadAsync(read => FindChangeAsync(read, one, now)).ConfigureAwait(false)
+                await store
+                    .Database.ReadAsync(NodeTask.Housekeeping, read => FindChangeAsync(read, one, now))
+                    .ConfigureAwait(false)
                 is not null
             )
                 hasChanged |= await store
-                    .Database.WriteAsync("health", write => ApplyAsync(write, one, now))
+                    .Database.WriteAsync(NodeTask.Housekeeping, "health", write => ApplyAsync(write, one, now))
                     .ConfigureAwait(false);
         }
         return hasChanged;

@@ -66,7 +66,7 @@ internal sealed class DeploymentStates(SqlDatabase database)
     /// <returns>False also if the deployment has been deleted, or is still being disabled.</returns>
     /// <exception cref="ProgramSuspendedException">The tenant has been moved.</exception>
     public Task<bool> TrySetAsync(DeploymentRecord seen, DeploymentState state, DateTimeOffset now) =>
-        database.WriteAsync("suspend", async transaction =>
+        database.WriteAsync(NodeTask.Settings, "suspend", async transaction =>
         {
             if (state == DeploymentState.Active)
                 PauseTable.Unpark(transaction, TenantTable.IdOf(seen.Tenant), seen.Name);
@@ -108,9 +108,9 @@ internal sealed class DeploymentStates(SqlDatabase database)
             SELECT id, tenant, deployment, reason FROM iridium_pause s WHERE tenant = {TenantTable.IdOf(tenant)}
                 AND deployment = {deployment} AND reason <> 'operator' AND NOT {PauseTable.IsFrozen($"s.tenant")}
             """;
-        if (await database.FindAsync<StoredPause>(query).ConfigureAwait(false) is not { } pause)
+        if (await database.FindAsync<StoredPause>(tenant, query).ConfigureAwait(false) is not { } pause)
             return;
-        while (await ContinueDisablingAsync(pause, now).ConfigureAwait(false))
+        while (await ContinueDisablingAsync(tenant, pause, now).ConfigureAwait(false))
             continue;
         database.Storage.NoteChange(tenant);
     }
@@ -118,9 +118,11 @@ internal sealed class DeploymentStates(SqlDatabase database)
     /// <summary>Cancels a page of a disabled deployment's events, or else ends a page of its programs.</summary>
     /// <remarks>The events go first, because a commit that accepts one can start an ended instance again.</remarks>
     /// <returns>Whether there may be more.</returns>
-    public async Task<bool> ContinueDisablingAsync(StoredPause pause, DateTimeOffset now) =>
-        await database.DeleteAsync(transaction => CancelEventsAsync(transaction, pause)).ConfigureAwait(false)
-        || await database.DeleteAsync(transaction => EndProgramsAsync(transaction, pause, now)).ConfigureAwait(false);
+    public async Task<bool> ContinueDisablingAsync(SqlAccount account, StoredPause pause, DateTimeOffset now) =>
+        await database.DeleteAsync(account, transaction => CancelEventsAsync(transaction, pause)).ConfigureAwait(false)
+        || await database
+            .DeleteAsync(account, transaction => EndProgramsAsync(transaction, pause, now))
+            .ConfigureAwait(false);
 
     /// <summary>A slow node must not end what the deployment has started since it was activated again.</summary>
     private static ValueTask<bool> ExistsAsync(SqlTransaction transaction, StoredPause pause) =>

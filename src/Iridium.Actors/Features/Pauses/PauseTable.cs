@@ -97,6 +97,7 @@ internal sealed class PauseTable(SqlDatabase database)
     /// <summary>Precedes the end of a tenant's pause, so that no sweep sees one without the other.</summary>
     public Task RestartWaitsAsync(string tenant, DateTimeOffset now) =>
         database.ExecuteAsync(
+            tenant,
             "resume",
             $"{RestartWaits(TenantTable.RowOf(tenant), null, now)} AND {HasAny(TenantTable.RowOf(tenant))}"
         );
@@ -104,7 +105,7 @@ internal sealed class PauseTable(SqlDatabase database)
     /// <summary>Ends a tenant's publications, creations and placements. Its programs must be fenced next.</summary>
     /// <returns>The id of its move, which can be an earlier one; null if there is no such tenant.</returns>
     public Task<long?> BeginMoveAsync(string tenant) =>
-        database.WriteAsync("suspend", async ValueTask<long?> (transaction) =>
+        database.WriteAsync(NodeTask.Settings, "suspend", async ValueTask<long?> (transaction) =>
         {
             if (await TenantTable.LockAsync(transaction, tenant) is not { } id)
                 return null;
@@ -116,17 +117,20 @@ internal sealed class PauseTable(SqlDatabase database)
         });
 
     public Task<long?> FindMoveAsync(string tenant) =>
-        database.FindAsync<long?>($"SELECT {MoveOf(TenantTable.IdOf(tenant))}");
+        database.FindAsync<long?>(tenant, $"SELECT {MoveOf(TenantTable.IdOf(tenant))}");
 
     /// <summary>Returns whether a move or an import suspends a tenant.</summary>
     public Task<bool> HasTransferAsync(string tenant) =>
-        database.FindAsync<bool>($"SELECT {TransferOf(TenantTable.RowOf(tenant))} IS NOT NULL");
+        database.FindAsync<bool>(tenant, $"SELECT {TransferOf(TenantTable.RowOf(tenant))} IS NOT NULL");
 
     /// <summary>Takes paused programs from their nodes.</summary>
     /// <remarks>An inactive one gets a new epoch too, because a node may have placed it before the pause.</remarks>
     /// <returns>Those that were active, as they were.</returns>
-    public Task<List<ProgramRecord>> FenceAsync(IEnumerable<ProgramRecord> programs, DateTimeOffset now) =>
-        database.WriteAsync("suspend", async transaction =>
+    public Task<List<ProgramRecord>> FenceAsync(
+        string tenant,
+        IEnumerable<ProgramRecord> programs,
+        DateTimeOffset now
+    ) => database.WriteAsync(tenant, "suspend", async transaction =>
         {
             long[] instances = [.. programs.Select(program => program.Instance)];
             List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, instances);
@@ -146,7 +150,7 @@ internal sealed class PauseTable(SqlDatabase database)
     /// <summary>Calls off a tenant's move, or lets it run after its import.</summary>
     /// <returns>The number of its programs; null if neither has suspended it.</returns>
     public Task<long?> EndTransferAsync(string tenant) =>
-        database.WriteAsync("resume", async ValueTask<long?> (transaction) =>
+        database.WriteAsync(NodeTask.Settings, "resume", async ValueTask<long?> (transaction) =>
         {
             long? id = await TenantTable.LockAsync(transaction, tenant);
             if (id is null || await transaction.ExecuteAsync(DeleteTransfers(id.Value)) == 0)
@@ -171,11 +175,16 @@ internal sealed class PauseTable(SqlDatabase database)
     /// <returns>Whether there may be more.</returns>
     public async Task<bool> SweepAsync(DateTimeOffset now)
     {
-        if (await database.FindAsync<StoredPause>(Sweepable(now)).ConfigureAwait(false) is not { } pause)
+        if (
+            await database.FindAsync<StoredPause>(NodeTask.Housekeeping, Sweepable(now)).ConfigureAwait(false)
+            is not { } pause
+        )
             return false;
         if (pause.Reason == "operator")
-            return await database.WriteAsync("sweep", ParkAsync).ConfigureAwait(false) > 0;
-        await new DeploymentStates(database).ContinueDisablingAsync(pause, now).ConfigureAwait(false);
+            return await database.WriteAsync(NodeTask.Housekeeping, "sweep", ParkAsync).ConfigureAwait(false) > 0;
+        await new DeploymentStates(database)
+            .ContinueDisablingAsync(NodeTask.Housekeeping, pause, now)
+            .ConfigureAwait(false);
         return true;
 
         ValueTask<int> ParkAsync(SqlTransaction transaction)

@@ -101,8 +101,8 @@ internal sealed class PendingCallTable(SqlDatabase database)
     /// <summary>Commits that a host call starts.</summary>
     /// <returns>False if it has started before.</returns>
     /// <exception cref="StoreUnavailableException">The node does not own the program, or the store fails.</exception>
-    public Task<bool> MarkStartedAsync(HostCallRow row, long owner) =>
-        database.WriteAsync("pending", async transaction =>
+    public Task<bool> MarkStartedAsync(string tenant, HostCallRow row, long owner) =>
+        database.WriteAsync(tenant, "pending", async transaction =>
         {
             SqlStatement owned = LockIfOwned(transaction, row, owner);
             SqlStatement insert = InsertStart(transaction, row);
@@ -111,22 +111,26 @@ internal sealed class PendingCallTable(SqlDatabase database)
         });
 
     /// <summary>Returns whether <see cref="MarkStartedAsync"/> has marked a call that is not settled yet.</summary>
-    public Task<bool> HasStartedAsync(HostCallRow row) =>
-        database.FindAsync<bool>($"SELECT 1 FROM iridium_pending WHERE {OfRow(row)}");
+    public Task<bool> HasStartedAsync(string tenant, HostCallRow row) =>
+        database.FindAsync<bool>(tenant, $"SELECT 1 FROM iridium_pending WHERE {OfRow(row)}");
 
     /// <summary>Returns the numbers of all such calls of a program.</summary>
-    public Task<IReadOnlyList<long>> ListStartedAsync(long instance) =>
-        database.QueryAsync<long>($"SELECT number FROM iridium_pending WHERE {Owned.By(instance)} AND kind = 'start'");
+    public Task<IReadOnlyList<long>> ListStartedAsync(ProgramRecord program) =>
+        database.QueryAsync<long>(
+            program.Id.Tenant,
+            $"SELECT number FROM iridium_pending WHERE {Owned.By(program.Instance)} AND kind = 'start'"
+        );
 
     /// <summary>Returns whether a program has an approved call that has neither ended nor a callback.</summary>
-    public Task<bool> HasApprovedCallAsync(long instance) =>
+    public Task<bool> HasApprovedCallAsync(ProgramRecord program) =>
         database.FindAsync<bool>(
+            program.Id.Tenant,
             $"""
-            SELECT 1 FROM iridium_pending a WHERE {Owned.By(instance)} AND a.is_settled = FALSE
+            SELECT 1 FROM iridium_pending a WHERE {Owned.By(program.Instance)} AND a.is_settled = FALSE
                 AND a.kind = 'approval'
                 AND a.status = 'completed'
                 AND NOT EXISTS (SELECT 1 FROM iridium_pending c
-                    WHERE {Owned.By(instance)} AND c.number = a.number
+                    WHERE {Owned.By(program.Instance)} AND c.number = a.number
                     AND c.kind = 'callback')
             LIMIT 1
             """
@@ -151,18 +155,18 @@ internal sealed class PendingCallTable(SqlDatabase database)
             // A call that is opened again after a recovery needs no room.
             if (
                 !await database
-                    .FindAsync<bool>($"SELECT 1 FROM iridium_pending WHERE {OfRow(call.Row)}")
+                    .FindAsync<bool>(tenant, $"SELECT 1 FROM iridium_pending WHERE {OfRow(call.Row)}")
                     .ConfigureAwait(false)
             )
                 throw;
         }
-        StoredPendingCall opened = await InsertAsync(call, arguments, owner).ConfigureAwait(false);
+        StoredPendingCall opened = await InsertAsync(tenant, call, arguments, owner).ConfigureAwait(false);
         database.Storage.Add(tenant, bytes);
         return opened;
     }
 
-    private Task<StoredPendingCall> InsertAsync(NewPendingCall call, byte[] arguments, long owner) =>
-        database.WriteAsync("pending", async transaction =>
+    private Task<StoredPendingCall> InsertAsync(string tenant, NewPendingCall call, byte[] arguments, long owner) =>
+        database.WriteAsync(tenant, "pending", async transaction =>
         {
             SqlStatement owned = LockIfOwned(transaction, call.Row, owner);
             transaction.Add(
@@ -183,20 +187,26 @@ internal sealed class PendingCallTable(SqlDatabase database)
         });
 
     /// <summary>Returns the pending calls of one host call.</summary>
-    public Task<IReadOnlyList<StoredPendingCall>> FindAsync(long instance, long number, DateTimeOffset now) =>
-        database.QueryAsync($"{Select} AND {OfProgram(instance)} AND c.number = {number} AND c.kind <> 'start'", row =>
-            Read(row, now)
+    public Task<IReadOnlyList<StoredPendingCall>> FindAsync(ProgramRecord program, long number, DateTimeOffset now) =>
+        database.QueryAsync(
+            program.Id.Tenant,
+            $"{Select} AND {OfProgram(program.Instance)} AND c.number = {number} AND c.kind <> 'start'",
+            row => Read(row, now)
         );
 
     public Task<StoredPendingCall?> FindAsync(string tenant, string id, DateTimeOffset now) =>
         database.FindAsync(
+            tenant,
             $"{Select} AND c.tenant = {TenantTable.IdOf(tenant)} AND c.id = {id} AND c.kind <> 'start'",
             row => Read(row, now)
         );
 
     /// <returns>The result of a callback in JSON; null if the row has none.</returns>
-    public Task<byte[]?> ReadResultAsync(HostCallRow row) =>
-        database.FindAsync<byte[]>($"SELECT result FROM iridium_pending WHERE {OfRow(row)} AND result IS NOT NULL");
+    public Task<byte[]?> ReadResultAsync(string tenant, HostCallRow row) =>
+        database.FindAsync<byte[]>(
+            tenant,
+            $"SELECT result FROM iridium_pending WHERE {OfRow(row)} AND result IS NOT NULL"
+        );
 
     /// <summary>Reads one page of the calls that can be decided, the oldest first.</summary>
     public Task<IReadOnlyList<StoredPendingCall>> ListAsync(
@@ -219,6 +229,7 @@ internal sealed class PendingCallTable(SqlDatabase database)
                 WHERE {ofTenant} AND id = {query.After} AND kind <> 'start'), {query.After})
             """;
         return database.QueryAsync(
+            tenant,
             $"""
             {Select} AND {scope} {SqlText.If(query.After is not null, follows)} AND c.expires_at > {now}
                 AND {PauseTable.OfProgram} IS NULL AND {StoredStatus.IsAlive("p")}
@@ -230,8 +241,8 @@ internal sealed class PendingCallTable(SqlDatabase database)
 
     /// <summary>Ends a call whose time has passed, unless a decision has come first.</summary>
     /// <returns>The row afterward; null if it no longer exists.</returns>
-    public Task<StoredPendingCall?> ExpireAsync(HostCallRow row, DateTimeOffset now) =>
-        database.WriteAsync("pending", async transaction =>
+    public Task<StoredPendingCall?> ExpireAsync(string tenant, HostCallRow row, DateTimeOffset now) =>
+        database.WriteAsync(tenant, "pending", async transaction =>
         {
             transaction.Add(
                 $"""
@@ -274,7 +285,7 @@ internal sealed class PendingCallTable(SqlDatabase database)
         StoredPendingCall pending,
         PendingCallDecision decision,
         DateTimeOffset now
-    ) => database.WriteAsync("pending", async transaction =>
+    ) => database.WriteAsync(pending.Call.Tenant, "pending", async transaction =>
         {
             // A decision is kept until the program has received it, however long that takes.
             SqlText update = $"""

@@ -36,13 +36,13 @@ internal sealed class RateLimitTable(SqlDatabase database)
         """;
 
     // With one lane each, a burst of calls delays no commit and takes at most one of the store's readers.
-    private readonly Batcher<WaitingCall, bool> _additions = new(database, lanes: 1, calls =>
-        InsertAsync(database, calls)
+    private readonly Batcher<WaitingCall, bool> _additions = new(database, lanes: 1, (shared, calls) =>
+        InsertAsync(database, shared, calls)
     );
     private readonly Batcher<(long Instance, long Number), SqlQuery<QueuePlace>> _lookups = new(
         database,
         lanes: 1,
-        calls => database.ReadEachAsync(nameof(FindQueuePlace), calls, FindQueuePlace)
+        (shared, calls) => database.ReadEachAsync(shared, nameof(FindQueuePlace), calls, FindQueuePlace)
     );
 
     public static void Settle(SqlTransaction transaction, ProgramId program, long[] numbers) =>
@@ -52,6 +52,7 @@ internal sealed class RateLimitTable(SqlDatabase database)
 
     public Task<IReadOnlyList<StoredRateLimit>> ListAsync() =>
         database.QueryAsync(
+            NodeTask.Settings,
             $"""
             SELECT l.name, t.name AS tenant, l.definition
             FROM iridium_rate_limit l LEFT JOIN iridium_tenant t ON t.id = l.tenant WHERE t.deleted_by IS NULL
@@ -67,7 +68,7 @@ internal sealed class RateLimitTable(SqlDatabase database)
     /// <param name="deletesTenants">Whether the values of all tenants go with the whole limit.</param>
     /// <returns>Whether there was a row before.</returns>
     public Task<bool> SetAsync(string name, string? tenant, RateLimit? limit, bool deletesTenants) =>
-        database.WriteAsync(Operation, async transaction =>
+        database.WriteAsync(NodeTask.Settings, Operation, async transaction =>
         {
             long? id = null;
             if (tenant is not null && limit is not null)
@@ -97,12 +98,15 @@ internal sealed class RateLimitTable(SqlDatabase database)
     public async Task<QueuePlace?> FindAsync(string tenant, long instance, long number) =>
         (await _lookups.RunAsync(tenant, (instance, number)).ConfigureAwait(false)).Rows.FirstOrDefault();
 
-    public Task<bool> HasWokenCallAsync(long instance) =>
-        database.FindAsync<bool>($"SELECT TRUE {PermitsOf([instance])} AND n.state <> 'waiting' LIMIT 1");
+    public Task<bool> HasWokenCallAsync(ProgramRecord program) =>
+        database.FindAsync<bool>(
+            program.Id.Tenant,
+            $"SELECT TRUE {PermitsOf([program.Instance])} AND n.state <> 'waiting' LIMIT 1"
+        );
 
     /// <summary>Wakes the calls that have waited longest. Those of a suspended tenant keep their places.</summary>
     public Task<WokenCalls> WakeCallsAsync(string limit, string tenant, int count) =>
-        database.WriteAsync(Operation, async transaction =>
+        database.WriteAsync(tenant, Operation, async transaction =>
         {
             SqlText isOwn = $"p.tenant = n.tenant AND p.name = n.target";
             List<Row> first = await transaction.QueryAsync<Row>(
@@ -121,11 +125,12 @@ internal sealed class RateLimitTable(SqlDatabase database)
         });
 
     public Task RemoveAsync(WaitingCall call) =>
-        database.ExecuteAsync(Operation, $"DELETE {RowOf(call.Instance, call.Number)}");
+        database.ExecuteAsync(call.Tenant, Operation, $"DELETE {RowOf(call.Instance, call.Number)}");
 
     /// <summary>Counts the calls that wait, and have not been woken.</summary>
     public Task<IReadOnlyList<WaitingCount>> CountWaitingAsync() =>
         database.QueryAsync<WaitingCount>(
+            NodeTask.Polling,
             $"""
             SELECT w.awaits AS "limit", t.name AS tenant, w.calls FROM (
                 SELECT n.awaits, n.tenant, COUNT(*) AS calls {Waiting} GROUP BY n.tenant, n.awaits) w
@@ -134,14 +139,15 @@ internal sealed class RateLimitTable(SqlDatabase database)
         );
 
     /// <summary>Returns the limits for which programs wait.</summary>
-    public Task<IReadOnlyList<(long Instance, string Limit)>> ListAwaitedAsync(long[] instances) =>
+    public Task<IReadOnlyList<(long Instance, string Limit)>> ListAwaitedAsync(string tenant, long[] instances) =>
         database.QueryAsync(
+            tenant,
             $"SELECT DISTINCT p.instance, n.awaits {PermitsOf(instances)} AND n.state = 'waiting'",
             row => (row.Long("instance"), row.Text("awaits"))
         );
 
-    private static Task<bool[]> InsertAsync(SqlDatabase database, WaitingCall[] calls) =>
-        database.WriteAsync(Operation, transaction =>
+    private static Task<bool[]> InsertAsync(SqlDatabase database, SqlAccount shared, WaitingCall[] calls) =>
+        database.WriteAsync(shared, Operation, transaction =>
         {
             foreach (WaitingCall call in calls)
                 transaction.Add(

@@ -95,14 +95,19 @@ internal sealed class RecipeTable(SqlDatabase database)
                     """
         );
         IReadOnlyList<(string Name, string Stopped)> due = await database
-            .QueryAsync(SqlText.Join(" UNION ALL ", queries), row => (row.Text("name"), row.Text("stopped_recipes")))
+            .QueryAsync(NodeTask.Polling, SqlText.Join(" UNION ALL ", queries), row =>
+                (row.Text("name"), row.Text("stopped_recipes"))
+            )
             .ConfigureAwait(false);
         return [.. recipes.Where(recipe => due.Any(one => one.Name == recipe.Name && !IsAmong(recipe, one.Stopped)))];
     }
 
     /// <summary>Returns whether an operator has cancelled the rollout of this version.</summary>
     public async Task<bool> IsStoppedAsync(RecipeVersion recipe) =>
-        IsAmong(recipe, (await database.FindAsync<string>(SelectStopped).ConfigureAwait(false))!);
+        IsAmong(
+            recipe,
+            (await database.FindAsync<string>(NodeTask.Administration, SelectStopped).ConfigureAwait(false))!
+        );
 
     /// <summary>Reads a page of the due installations that are not paused, ordered by tenant.</summary>
     public Task<IReadOnlyList<Installation>> ListDueAsync(
@@ -112,12 +117,14 @@ internal sealed class RecipeTable(SqlDatabase database)
         int limit
     ) =>
         database.QueryAsync<Installation>(
+            NodeTask.Administration,
             $"{Select} {Due(recipe, now)} AND {Db.Unindexed("t.name")} > {after ?? ""} ORDER BY 2 LIMIT {limit}"
         );
 
     /// <summary>Reads a page of the installations that have an earlier version, ordered by tenant.</summary>
     public Task<IReadOnlyList<Installation>> ListBehindAsync(RecipeVersion recipe, string? after, int limit) =>
         database.QueryAsync<Installation>(
+            NodeTask.Administration,
             $"""
             {Select} {Installed(recipe.Name)} AND (d.recipe_offer < {recipe.Version} OR d.recipe_problem IS NOT NULL)
                 AND {Db.Unindexed("t.name")} > {after ?? ""} ORDER BY 2 LIMIT {limit}
@@ -126,11 +133,15 @@ internal sealed class RecipeTable(SqlDatabase database)
 
     /// <summary>Reads the installations of some tenants. Those that have been edited or deleted are missing.</summary>
     public Task<IReadOnlyList<Installation>> ReadAsync(string recipe, long[] tenants) =>
-        database.QueryAsync<Installation>($"{Select} {Installed(recipe)} AND d.tenant IN {tenants} ORDER BY 2");
+        database.QueryAsync<Installation>(
+            NodeTask.Administration,
+            $"{Select} {Installed(recipe)} AND d.tenant IN {tenants} ORDER BY 2"
+        );
 
     /// <summary>Returns any installation that has exactly this version; null if there is none.</summary>
     public Task<Installation?> FindCurrentAsync(RecipeVersion recipe) =>
         database.FindAsync<Installation>(
+            NodeTask.Administration,
             $"""
             {Select} {Installed(recipe.Name)} AND d.recipe_offer = {recipe.Version} AND d.recipe_problem IS NULL LIMIT 1
             """
@@ -156,12 +167,14 @@ internal sealed class RecipeTable(SqlDatabase database)
             WHERE tenant = {installation.TenantId} AND name = {recipe.Name} AND version = {installation.Version}
                 AND +recipe_offer = {installation.Offer}
             """;
-        return database.WriteAsync("deploy", async transaction => await transaction.ExecuteAsync(update) == 1);
+        return database.WriteAsync(NodeTask.Administration, "deploy", async transaction =>
+            await transaction.ExecuteAsync(update) == 1
+        );
     }
 
     /// <summary>Starts the job that deploys a recipe's version, unless it is running or stopped.</summary>
     public Task StartRolloutAsync(RecipeVersion recipe, DateTimeOffset now) =>
-        database.WriteAsync("job", async transaction =>
+        database.WriteAsync(NodeTask.Administration, "job", async transaction =>
         {
             transaction.Lock(AdvisoryLock.Recipes);
             if (IsAmong(recipe, (await transaction.FindAsync<string>(SelectStopped))!))
@@ -176,7 +189,8 @@ internal sealed class RecipeTable(SqlDatabase database)
         });
 
     /// <summary>Cancels a rollout, and keeps any other of that version from starting.</summary>
-    public Task CancelRolloutAsync(JobRecord job, DateTimeOffset now) => database.WriteAsync("job", async transaction =>
+    public Task CancelRolloutAsync(JobRecord job, DateTimeOffset now) =>
+        database.WriteAsync(NodeTask.Administration, "job", async transaction =>
         {
             transaction.Lock(AdvisoryLock.Recipes);
             SqlStatement ending = JobTable.End(transaction, job, JobStatus.Cancelled, error: null, now);
@@ -195,6 +209,7 @@ internal sealed class RecipeTable(SqlDatabase database)
     /// </param>
     public Task<IReadOnlyList<NodeRecipes>> ListNodesAsync(TimeSpan maxAge, bool trustsLeases) =>
         database.QueryAsync(
+            NodeTask.Administration,
             $"""
             SELECT alias, recipes, registered_at, {Db.Now} AS now FROM iridium_node
             WHERE NOT is_removed AND NOT has_crashed

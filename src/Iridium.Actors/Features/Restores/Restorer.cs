@@ -126,7 +126,7 @@ internal sealed class Restorer(
             Point = past.Number,
         };
         // The program is fenced, so no further call can start.
-        IReadOnlyList<long> started = await store.PendingCalls.ListStartedAsync(fenced.Instance).ConfigureAwait(false);
+        IReadOnlyList<long> started = await store.PendingCalls.ListStartedAsync(fenced).ConfigureAwait(false);
         IReadOnlyList<long> ended = await store.Runs.ListEndedAsync(fenced, past.Runs).ConfigureAwait(false);
         var request = new RestorePast(history, past.Snapshot, [.. started], [.. ended], change, now);
         // The program is out of service meanwhile, so this request waits for neither fuel nor memory.
@@ -137,7 +137,7 @@ internal sealed class Restorer(
         if (StepCheck.Check(taken, stored) is { } violation)
             throw new InvalidDataException($"The worker's answer is impossible: {violation}.");
         if (hasLostEntries)
-            await store.History.MarkLostAsync(fenced.Instance, stored.LastSequence).ConfigureAwait(false);
+            await store.History.MarkLostAsync(fenced, stored.LastSequence).ConfigureAwait(false);
         ProgramRecord record = fenced.WithNewEpoch(node.Environment.Random) with
         {
             Origin = Activation.OriginOf(restored, restored.Hash, fenced.Origin.CreatedAt),

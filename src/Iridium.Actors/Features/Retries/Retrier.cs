@@ -278,7 +278,7 @@ internal sealed class Retrier(
     {
         RetryRules.RequireRetryable(program);
         if (program.OpenFailures > 0 && order is { Call: null, Run: null, IsWaiting: false })
-            order = order with { Run = await store.Runs.FindLatestFailedAsync(program.Instance).ConfigureAwait(false) };
+            order = order with { Run = await store.Runs.FindLatestFailedAsync(program).ConfigureAwait(false) };
         try
         {
             OfferedVersion? target = await FindTargetAsync(program).ConfigureAwait(false);
@@ -391,10 +391,12 @@ internal sealed class Retrier(
     {
         foreach (Change change in plan.Changes.Where(one => one.Before.State.Owner is not null))
         {
-            long instance = change.Before.Instance;
-            if (change.IsCallingHost || await store.PendingCalls.HasApprovedCallAsync(instance).ConfigureAwait(false))
+            if (
+                change.IsCallingHost
+                || await store.PendingCalls.HasApprovedCallAsync(change.Before).ConfigureAwait(false)
+            )
                 return true;
-            if (await store.RateLimits.HasWokenCallAsync(instance).ConfigureAwait(false))
+            if (await store.RateLimits.HasWokenCallAsync(change.Before).ConfigureAwait(false))
                 return true;
         }
         return false;

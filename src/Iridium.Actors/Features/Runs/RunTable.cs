@@ -223,11 +223,11 @@ internal sealed class RunTable(SqlDatabase database)
 
     /// <summary>Returns whether a program has a waiting run, which an event or a call may end.</summary>
     public Task<bool> HasWaitingAsync(ProgramId program) =>
-        database.FindAsync<bool>(HasWaiting(program.Tenant, program.Name));
+        database.FindAsync<bool>(program.Tenant, HasWaiting(program.Tenant, program.Name));
 
     /// <summary>Returns whether an event is for an instance that has a waiting run.</summary>
     public Task<bool> HasWaitingAsync(string tenant, StoredEvent published) =>
-        database.ReadAsync(async transaction =>
+        database.ReadAsync(tenant, async transaction =>
         {
             SqlQuery<Subscriber> subscribers = EventRouter.ReadSubscribers(transaction, TenantTable.IdOf(tenant));
             await transaction.FlushAsync();
@@ -241,10 +241,11 @@ internal sealed class RunTable(SqlDatabase database)
         });
 
     /// <summary>Returns the key of a program's latest open failure that is no send; null if there is none.</summary>
-    public Task<long?> FindLatestFailedAsync(long instance) =>
+    public Task<long?> FindLatestFailedAsync(ProgramRecord program) =>
         database.FindAsync<long?>(
+            program.Id.Tenant,
             $"""
-            SELECT key {RunRepairs.FailedOf($"{instance}")} AND target IS NULL
+            SELECT key {RunRepairs.FailedOf($"{program.Instance}")} AND target IS NULL
             ORDER BY ended_at DESC, number DESC LIMIT 1
             """
         );
@@ -252,6 +253,7 @@ internal sealed class RunTable(SqlDatabase database)
     /// <summary>Returns those of the keys whose latest runs have ended.</summary>
     public Task<IReadOnlyList<long>> ListEndedAsync(ProgramRecord program, long[] keys) =>
         database.QueryAsync(
+            program.Id.Tenant,
             $"""
             SELECT key FROM iridium_run WHERE tenant = {TenantTable.IdOf(program.Id.Tenant)}
                 AND program = {program.Id.Name} AND key IN {keys} AND retry = 0 AND ended_at IS NOT NULL
@@ -261,7 +263,7 @@ internal sealed class RunTable(SqlDatabase database)
 
     /// <summary>Returns whether a run has been redelivered or dismissed. No replay shows that.</summary>
     public Task<bool> IsClosedAsync(ProgramRecord program, long key) =>
-        database.FindAsync<bool>($"SELECT TRUE WHERE {RunRepairs.IsClosed(program, key)}");
+        database.FindAsync<bool>(program.Id.Tenant, $"SELECT TRUE WHERE {RunRepairs.IsClosed(program, key)}");
 
     public async Task<IReadOnlyList<ListedRun>> ListAsync(string tenant, RunSelection query)
     {
@@ -301,6 +303,7 @@ internal sealed class RunTable(SqlDatabase database)
             $"FROM iridium_event e WHERE r.handler IS NULL AND e.tenant = r.tenant AND e.number = r.event";
         // The runs of a deleted program's calls are hidden until they are purged.
         return database.QueryAsync(
+            tenant,
             $"""
             SELECT {Columns}, (SELECT e.id {ofEvent}) AS event_id, (SELECT e.type {ofEvent}) AS event_type,
                 {QueuedReason.OfRun}
@@ -339,6 +342,7 @@ internal sealed class RunTable(SqlDatabase database)
     public Task<IReadOnlyList<OpenRuns>> CountOpenAsync(string tenant)
     {
         return database.QueryAsync(
+            tenant,
             $"""
             SELECT deployment, status, COUNT(*) AS runs FROM (
                 {Latest(RunStatus.Queued)} UNION ALL {Latest(RunStatus.Waiting)} UNION ALL {Latest(RunStatus.Failed)}
@@ -357,6 +361,7 @@ internal sealed class RunTable(SqlDatabase database)
 
     public Task<long> CountUnfinishedAsync(string tenant, string deployment) =>
         database.FindAsync<long>(
+            tenant,
             $"""
             SELECT COUNT(*) FROM iridium_run r {IndexOfStatuses(deployment)}
             WHERE tenant = {TenantTable.IdOf(tenant)} AND status IN ('queued', 'running', 'waiting')

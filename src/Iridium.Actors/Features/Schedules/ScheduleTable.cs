@@ -45,10 +45,12 @@ internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
     public async Task AlignAllAsync(DateTimeOffset now)
     {
         SqlText all = $"SELECT tenant, name FROM iridium_deployment WHERE occurs_at > {now}";
-        var ahead = await database.QueryAsync(all, row => (row.Long("tenant"), row.Text("name"))).ConfigureAwait(false);
+        var ahead = await database
+            .QueryAsync(NodeTask.Housekeeping, all, row => (row.Long("tenant"), row.Text("name")))
+            .ConfigureAwait(false);
         foreach ((long tenant, string name) in ahead)
             await database
-                .WriteAsync("sweep", async transaction =>
+                .WriteAsync(NodeTask.Housekeeping, "sweep", async transaction =>
                 {
                     TenantTable.Lock(transaction, tenant);
                     await AlignAsync(transaction, tenant, name, now);
@@ -92,8 +94,7 @@ internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
         string tenant,
         Subscriber next,
         DateTimeOffset now
-    ) =>
-        database.ReadAsync(async transaction =>
+    ) => database.ReadAsync(tenant, async transaction =>
         {
             SqlText owner = TenantTable.IdOf(tenant);
             ScheduleState[] stored = await ReadStoredAsync(transaction, owner, next.Deployment);
@@ -113,11 +114,12 @@ internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
         });
 
     public Task<ScheduleState[]> ListAsync(string tenant, string name) =>
-        database.ReadAsync(transaction => ReadStoredAsync(transaction, TenantTable.IdOf(tenant), name));
+        database.ReadAsync(tenant, transaction => ReadStoredAsync(transaction, TenantTable.IdOf(tenant), name));
 
     /// <summary>Returns the first occurrence after a time, of the schedules that may run.</summary>
     public Task<DateTimeOffset?> FindNextAsync(DateTimeOffset after) =>
         database.FindAsync<DateTimeOffset?>(
+            NodeTask.Polling,
             $"SELECT d.occurs_at {Scheduled} AND d.occurs_at > {after} ORDER BY d.occurs_at LIMIT 1"
         );
 
@@ -130,6 +132,7 @@ internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
         SqlText follows =
             $"AND (d.occurs_at, d.tenant, d.name) > ({after?.OccursAt}, {after?.TenantId}, {after?.Name})";
         return database.QueryAsync<ScheduledDeployment>(
+            NodeTask.Polling,
             $"""
             SELECT d.tenant AS tenant_id, t.name AS tenant, d.name, d.occurs_at
             {Scheduled} AND d.occurs_at <= {now} {SqlText.If(after is not null, follows)}
@@ -141,6 +144,7 @@ internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
     /// <summary>Takes a due deployment out of the polls until a time. Its occurrences stay due.</summary>
     public Task PostponeAsync(ScheduledDeployment due, DateTimeOffset until) =>
         database.ExecuteAsync(
+            NodeTask.Polling,
             "publish",
             $"""
             UPDATE iridium_deployment SET occurs_at = {until}
@@ -151,7 +155,7 @@ internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
     /// <summary>Stores an event for each function of a deployment that has a due schedule.</summary>
     /// <returns>The instance that gets each; null for one that was skipped.</returns>
     public Task<List<string?>> PublishAsync(ScheduledDeployment due, DateTimeOffset now) =>
-        database.WriteAsync<List<string?>>("publish", async transaction =>
+        database.WriteAsync<List<string?>>(due.Tenant, "publish", async transaction =>
         {
             (long tenant, _, string name, _) = due;
             TenantTable.Lock(transaction, tenant);

@@ -78,7 +78,8 @@ internal sealed class SecretTable(SqlDatabase database)
         database.Storage.Add(secret.Tenant, bytes);
     }
 
-    private Task<bool> WriteAsync(StoredSecret secret) => database.WriteAsync("secret", async transaction =>
+    private Task<bool> WriteAsync(StoredSecret secret) =>
+        database.WriteAsync(secret.Tenant, "secret", async transaction =>
         {
             long tenant = await TenantTable.CreateAndLockAsync(transaction, secret.Tenant);
             SqlStatement shared = transaction.Add<long>(
@@ -112,24 +113,26 @@ internal sealed class SecretTable(SqlDatabase database)
         });
 
     public Task<StoredSecret?> FindAsync(string tenant, string name) =>
-        database.FindAsync($"{Select} WHERE t.name = {tenant} AND s.name = {name}", Read);
+        database.FindAsync(tenant, $"{Select} WHERE t.name = {tenant} AND s.name = {name}", Read);
 
     /// <param name="host">A name in lower case, without a port.</param>
     public Task<IReadOnlyList<StoredSecret>> ListOfHostAsync(string tenant, string host) =>
-        database.QueryAsync($"{Select} WHERE t.name = {tenant} AND {IsOfHost(host)}", Read);
+        database.QueryAsync(tenant, $"{Select} WHERE t.name = {tenant} AND {IsOfHost(host)}", Read);
 
     /// <summary>Lists the hosts that have secrets, as <see cref="ListOfHostAsync"/> takes them.</summary>
     public Task<IReadOnlyList<string>> ListHostsAsync(string tenant) =>
         database.QueryAsync(
+            tenant,
             $"SELECT DISTINCT host FROM iridium_secret WHERE tenant = {TenantTable.RowOf(tenant)}",
             row => NameOf(row.Text("host"))
         );
 
     public Task<IReadOnlyList<StoredSecret>> ListEncryptedAsync(string tenant) =>
-        database.QueryAsync($"{Select} WHERE t.name = {tenant} ORDER BY s.name", Read);
+        database.QueryAsync(tenant, $"{Select} WHERE t.name = {tenant} ORDER BY s.name", Read);
 
     public Task<IReadOnlyList<SecretDescription>> ListAsync(string tenant) =>
         database.QueryAsync(
+            tenant,
             $"""
             SELECT name, host, placement, updated_at FROM iridium_secret WHERE tenant = {TenantTable.RowOf(
                 tenant
@@ -148,7 +151,7 @@ internal sealed class SecretTable(SqlDatabase database)
     public async Task<bool> DeleteAsync(string tenant, string name)
     {
         SqlText delete = $"DELETE FROM iridium_secret WHERE tenant = {TenantTable.RowOf(tenant)} AND name = {name}";
-        return await database.DeleteAsync(delete).ConfigureAwait(false) > 0;
+        return await database.DeleteAsync(tenant, delete).ConfigureAwait(false) > 0;
     }
 
     /// <summary>Encrypts the secrets and webhooks that have another key with the current one.</summary>
@@ -184,7 +187,7 @@ internal sealed class SecretTable(SqlDatabase database)
                     changes.Add((old, keys.Encrypt(old, value)));
             }
             List<SqlStatement> updates = await database
-                .WriteAsync("secret", transaction =>
+                .WriteAsync(NodeTask.Administration, "secret", transaction =>
                     ValueTask.FromResult(
                         changes.ConvertAll(change => Replace(transaction, table, change.Old, change.New))
                     )
@@ -197,6 +200,7 @@ internal sealed class SecretTable(SqlDatabase database)
 
         Task<IReadOnlyList<StoredSecret>> ReadAfter(StoredSecret? last) =>
             database.QueryAsync(
+                NodeTask.Administration,
                 $"""
                 {select} WHERE (t.name, s.name) > ({last?.Tenant ?? ""}, {last?.Name ?? ""})
                     AND s.key_id <> {keys.CurrentId}

@@ -14,7 +14,8 @@ internal sealed class TokenTable(SqlDatabase database)
     private static readonly SqlText Columns =
         $"id, name, roles, tenant, created_at, expires_at, state <> 'active' AS is_revoked, secret_hash";
 
-    public Task AddAsync(TokenRecord record) => database.WriteAsync("token", async transaction =>
+    public Task AddAsync(TokenRecord record) =>
+        database.WriteAsync(NodeTask.Administration, "token", async transaction =>
         {
             if (record.Token.Tenant is { } tenant)
                 await TenantTable.CreateAndLockAsync(transaction, tenant);
@@ -32,19 +33,28 @@ internal sealed class TokenTable(SqlDatabase database)
     }
 
     public Task<IReadOnlyList<TokenRecord>> ListUnrevokedAsync(string tenant) =>
-        database.QueryAsync($"SELECT {Columns} FROM iridium_token WHERE tenant = {tenant} AND state = 'active'", Read);
+        database.QueryAsync(
+            tenant,
+            $"SELECT {Columns} FROM iridium_token WHERE tenant = {tenant} AND state = 'active'",
+            Read
+        );
 
     public Task<TokenRecord?> FindAsync(string id) =>
-        database.FindAsync($"SELECT {Columns} FROM iridium_token WHERE id = {id}", Read);
+        database.FindAsync(NodeTask.Authentication, $"SELECT {Columns} FROM iridium_token WHERE id = {id}", Read);
 
     public Task<IReadOnlyList<TokenRecord>> ListAsync(string? after, int limit) =>
         database.QueryAsync(
+            NodeTask.Administration,
             $"SELECT {Columns} FROM iridium_token WHERE id > {after ?? ""} ORDER BY id LIMIT {limit}",
             Read
         );
 
     public Task RevokeAsync(string id) =>
-        database.ExecuteAsync("token", $"UPDATE iridium_token SET state = 'revoked' WHERE id = {id}");
+        database.ExecuteAsync(
+            NodeTask.Authentication,
+            "token",
+            $"UPDATE iridium_token SET state = 'revoked' WHERE id = {id}"
+        );
 
     public static void RevokeTenant(SqlTransaction transaction, string tenant) =>
         transaction.Add(

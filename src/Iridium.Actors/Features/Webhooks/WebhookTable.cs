@@ -38,7 +38,7 @@ internal sealed class WebhookTable(SqlDatabase database)
     {
         SqlText exists = $"SELECT 1 FROM iridium_webhook WHERE tenant = {TenantTable.RowOf(tenant)} AND name = {name}";
         // A key that has leaked must be replaceable even when the tenant is over its limit.
-        if (!await database.FindAsync<bool>(exists).ConfigureAwait(false))
+        if (!await database.FindAsync<bool>(tenant, exists).ConfigureAwait(false))
             await database.Storage.RequireRoomAsync(tenant, RowBytes, maxBytes, "The webhook").ConfigureAwait(false);
         StoredSecret webhook = await WriteAsync(tenant, name, make).ConfigureAwait(false);
         database.Storage.Add(tenant, RowBytes);
@@ -46,7 +46,7 @@ internal sealed class WebhookTable(SqlDatabase database)
     }
 
     private Task<StoredSecret> WriteAsync(string tenant, string name, Func<string?, StoredSecret> make) =>
-        database.WriteAsync("webhook", async transaction =>
+        database.WriteAsync(tenant, "webhook", async transaction =>
         {
             long id = await TenantTable.CreateAndLockAsync(transaction, tenant).ConfigureAwait(false);
             List<(string Name, string Path)> known = await transaction
@@ -67,15 +67,14 @@ internal sealed class WebhookTable(SqlDatabase database)
         });
 
     public Task<StoredSecret?> FindAsync(string path) =>
-        database.FindAsync($"{Select} WHERE s.path = {path}", SecretTable.Read);
+        database.FindAsync(NodeTask.Authentication, $"{Select} WHERE s.path = {path}", SecretTable.Read);
 
     public Task<IReadOnlyList<(StoredSecret Webhook, WebhookActivity Activity)>> ListAsync(string tenant) =>
-        database.QueryAsync($"{Select} WHERE t.name = {tenant} ORDER BY s.name", row =>
+        database.QueryAsync(tenant, $"{Select} WHERE t.name = {tenant} ORDER BY s.name", row =>
             (SecretTable.Read(row), ActivityOf(row))
         );
 
-    public Task<bool> DeleteAsync(string tenant, string name) =>
-        database.DeleteAsync(async transaction =>
+    public Task<bool> DeleteAsync(string tenant, string name) => database.DeleteAsync(tenant, async transaction =>
         {
             long? id = await TenantTable.LockRowAsync(transaction, tenant).ConfigureAwait(false);
             SqlText delete = $"DELETE FROM iridium_webhook WHERE tenant = {id} AND name = {name}";
@@ -85,7 +84,8 @@ internal sealed class WebhookTable(SqlDatabase database)
             return true;
         });
 
-    public Task AddAsync(string path, WebhookActivity later) => database.WriteAsync("webhook", async transaction =>
+    public Task AddAsync(string path, WebhookActivity later) =>
+        database.WriteAsync(NodeTask.Housekeeping, "webhook", async transaction =>
         {
             SqlText select = $"SELECT activity FROM iridium_webhook WHERE path = {path} {Db.Lock}";
             if (await transaction.QueryAsync(select, ActivityOf).ConfigureAwait(false) is not [var earlier])

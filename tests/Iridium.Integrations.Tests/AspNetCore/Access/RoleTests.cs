@@ -98,6 +98,7 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
         await app.Client.ForTenant("behind").DeployAsync("lagging", new ProgramSource("pass", "lagging.py"));
         (_, Iridium.Actors.Engine.Store.ProgramStore store) = await app.Client.Context.GetStoreAsync(default);
         await store.Database.ExecuteAsync(
+            ProgramId.DefaultTenant,
             "test",
             $"UPDATE iridium_deployment SET recipe_problem = {Problem:encoded} WHERE name = 'lagging'"
         );

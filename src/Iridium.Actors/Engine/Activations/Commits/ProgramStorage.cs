@@ -43,7 +43,7 @@ internal sealed class ProgramStorage(
         ProgramStore store = await session.GetAsync().ConfigureAwait(false);
         if (claim is not null && !await store.ReplaceAsync(activation.Record, claim).ConfigureAwait(false))
             return null;
-        return await store.History.LoadAsync(Instance).ConfigureAwait(false);
+        return await store.History.LoadAsync(activation.Record).ConfigureAwait(false);
     }
 
     /// <summary>Ends the suspect's turn.</summary>
@@ -63,7 +63,7 @@ internal sealed class ProgramStorage(
             {
                 ProgramStore store = await session.GetAsync().ConfigureAwait(false);
                 StoredResult?[] found = await store
-                    .Results.FindAllAsync(Instance, keys, clock.Now)
+                    .Results.FindAllAsync(activation.Record, keys, clock.Now)
                     .ConfigureAwait(false);
                 return [.. found.Select(one => one is null ? null : CallResult.Parser.ParseFrom(one.Data.Span))];
             }
@@ -92,7 +92,7 @@ internal sealed class ProgramStorage(
     {
         ProgramStore store = await session.GetAsync().ConfigureAwait(false);
         IReadOnlyList<ulong> hashes = await store
-            .Results.HashKeysAsync(Instance, StoredKeys.MaxLoaded + 1)
+            .Results.HashKeysAsync(activation.Record, StoredKeys.MaxLoaded + 1)
             .ConfigureAwait(false);
         return hashes.Count > StoredKeys.MaxLoaded ? null : hashes;
     }

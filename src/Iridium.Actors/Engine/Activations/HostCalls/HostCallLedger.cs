@@ -56,6 +56,8 @@ internal sealed class HostCallLedger(
 
     public bool IsApproved { get; private set; }
 
+    private string Tenant => activation.Id.Tenant;
+
     private long Instance => activation.Record.Instance;
 
     /// <summary>A retry gives the call another number, so the mark of its start has the id of its key alone.</summary>
@@ -141,7 +143,7 @@ internal sealed class HostCallLedger(
             {
                 PendingCallTable table = await GetTableAsync().ConfigureAwait(false);
                 _hasRows = true;
-                _isStarted = await table.MarkStartedAsync(StartRow, node.Owner).ConfigureAwait(false);
+                _isStarted = await table.MarkStartedAsync(Tenant, StartRow, node.Owner).ConfigureAwait(false);
             }
             if (!_isStarted)
                 throw Fail(
@@ -165,7 +167,7 @@ internal sealed class HostCallLedger(
         if (_isStarted || _awaited is not { Call.Kind: PendingCallKind.Callback })
             return _isStarted;
         PendingCallTable table = await GetTableAsync().ConfigureAwait(false);
-        return await table.HasStartedAsync(StartRow).ConfigureAwait(false);
+        return await table.HasStartedAsync(Tenant, StartRow).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -176,7 +178,7 @@ internal sealed class HostCallLedger(
     {
         PendingCallTable table = await GetTableAsync().ConfigureAwait(false);
         IReadOnlyList<StoredPendingCall> rows = await table
-            .FindAsync(Instance, effect.Number, node.Clock.Now)
+            .FindAsync(activation.Record, effect.Number, node.Clock.Now)
             .ConfigureAwait(false);
         // A callback follows the approval of the same call.
         StoredPendingCall? latest = rows.Where(row => row.Row == RowOf(row.Call.Kind)).MaxBy(row => row.Call.Kind);
@@ -191,7 +193,7 @@ internal sealed class HostCallLedger(
     /// <summary>A decision can race with the end of the call's time, and only one of them wins.</summary>
     private async Task<StoredPendingCall> ConfirmExpiryAsync(StoredPendingCall pending, PendingCallTable table) =>
         pending.Call.Status == PendingCallStatus.Expired
-            ? await table.ExpireAsync(pending.Row, node.Clock.Now).ConfigureAwait(false) ?? pending
+            ? await table.ExpireAsync(Tenant, pending.Row, node.Clock.Now).ConfigureAwait(false) ?? pending
             : pending;
 
     private async Task<HostResultData> CallAsync(Func<Task<HostResultData>> call)
@@ -296,7 +298,7 @@ internal sealed class HostCallLedger(
                 return HostResultData.Error("HostTimeout", $"{call.Function}() {missing}");
             case PendingCallStatus.Completed when !isApproval:
                 PendingCallTable table = await GetTableAsync().ConfigureAwait(false);
-                if (await table.ReadResultAsync(pending.Row).ConfigureAwait(false) is { } json)
+                if (await table.ReadResultAsync(Tenant, pending.Row).ConfigureAwait(false) is { } json)
                     return HostCalls.ResultOfJson(host, request.Name, json, heapBytes, request.Signature);
                 break;
         }

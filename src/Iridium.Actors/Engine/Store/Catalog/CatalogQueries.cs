@@ -26,7 +26,7 @@ internal sealed class CatalogQueries(SqlDatabase database)
     /// <remarks>All read one snapshot, so a program that is activated or passivated meanwhile is not missed.</remarks>
     public Task<IReadOnlyList<ProgramRecord>> ListUnionAsync(string tenant, ProgramQuery[] queries, int limit)
     {
-        return database.ReadAsync(ReadAsync, subject: queries[0]);
+        return database.ReadAsync(tenant, ReadAsync, subject: queries[0]);
 
         async ValueTask<IReadOnlyList<ProgramRecord>> ReadAsync(SqlTransaction transaction)
         {
@@ -144,7 +144,7 @@ internal sealed class CatalogQueries(SqlDatabase database)
     /// <summary>Counts the rows that a list finds, without those that show another status.</summary>
     /// <remarks>The usual filters read nothing but an index, unless the tenant has a pause.</remarks>
     public Task<long> CountAsync(string tenant, ProgramQuery query) =>
-        database.ReadAsync(transaction => CountAsync(transaction, tenant, query));
+        database.ReadAsync(tenant, transaction => CountAsync(transaction, tenant, query));
 
     private static async ValueTask<long> CountAsync(SqlTransaction transaction, string tenant, ProgramQuery query)
     {
@@ -207,6 +207,7 @@ internal sealed class CatalogQueries(SqlDatabase database)
             WHERE p.wake_at IS NOT NULL
             """;
         return database.QueryAsync<string>(
+            NodeTask.Polling,
             $"""
             WITH RECURSIVE waiting (id) AS (
                 SELECT (SELECT MIN(p.tenant) {waiting})
@@ -251,6 +252,7 @@ internal sealed class CatalogQueries(SqlDatabase database)
         // Two ranges, because SQLite would seek only by the time of a row value, and many programs can be due at the
         // same time.
         return database.QueryAsync(
+            SqlAccount.Of(tenant, NodeTask.Polling),
             $"""
             SELECT * FROM ({due} AND p.wake_at = {time} AND p.instance > {instance} {page}) tied
             UNION ALL SELECT * FROM ({due} AND p.wake_at > {time} {page}) later
@@ -268,6 +270,7 @@ internal sealed class CatalogQueries(SqlDatabase database)
     /// <param name="after">Null for the first page. If its tenant has been deleted, the list begins again.</param>
     public Task<IReadOnlyList<ProgramId>> ListStalledAsync(ProgramId? after, int limit) =>
         database.QueryAsync(
+            NodeTask.Polling,
             $"""
             SELECT (SELECT t.name FROM iridium_tenant t WHERE t.id = p.tenant) AS tenant_name, p.name {Stalled}
                 AND (p.tenant, p.name) > (COALESCE({TenantTable.IdOf(after?.Tenant)}, 0), {after?.Name ?? ""})
@@ -287,6 +290,7 @@ internal sealed class CatalogQueries(SqlDatabase database)
     /// <summary>Returns those of the instances that have not been deleted.</summary>
     public Task<IReadOnlyList<long>> FindInstancesAsync(long[] instances) =>
         database.QueryAsync<long>(
+            NodeTask.Polling,
             $"SELECT instance FROM iridium_program WHERE instance IN {instances} AND {CatalogTable.IsVisible}"
         );
 
@@ -301,6 +305,7 @@ internal sealed class CatalogQueries(SqlDatabase database)
                 OR (NOT {StoredStatus.IsAlive("iridium_program")} AND detail IS NULL AND tasks IS NULL))
             """;
         return database.QueryAsync<long>(
+            tenant,
             $"""
             SELECT instance FROM iridium_program
             WHERE instance IN {senders} AND +tenant = {TenantTable.IdOf(tenant)} AND NOT ({isAtRest})

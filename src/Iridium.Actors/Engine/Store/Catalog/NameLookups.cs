@@ -12,8 +12,8 @@ internal readonly record struct NameLookup(ProgramRecord? Program, NameDeletions
 /// </summary>
 internal sealed class NameLookups(SqlDatabase database)
 {
-    private readonly Batcher<ProgramId, NameLookup> _reads = new(database, database.Lanes, ids =>
-        ReadAsync(database, ids)
+    private readonly Batcher<ProgramId, NameLookup> _reads = new(database, database.Lanes, (shared, ids) =>
+        ReadAsync(database, shared, ids)
     );
 
     /// <summary>
@@ -21,10 +21,10 @@ internal sealed class NameLookups(SqlDatabase database)
     /// </summary>
     public Task<NameLookup> FindAsync(ProgramId id) => _reads.RunAsync(id.Tenant, id);
 
-    private static async Task<NameLookup[]> ReadAsync(SqlDatabase database, ProgramId[] ids)
+    private static async Task<NameLookup[]> ReadAsync(SqlDatabase database, SqlAccount shared, ProgramId[] ids)
     {
         var queries = await database
-            .ReadEachAsync(nameof(FindAsync), ids, (read, id) =>
+            .ReadEachAsync(shared, nameof(FindAsync), ids, (read, id) =>
                 (Programs: CatalogTable.Find(read, id), Deletions: DeletionLog.Find(read, id))
             )
             .ConfigureAwait(false);

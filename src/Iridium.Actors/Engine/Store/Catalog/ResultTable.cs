@@ -66,9 +66,16 @@ internal sealed class ResultTable(SqlDatabase database)
     /// <returns>
     /// The results of the first keys, as far as they fit into <see cref="ResultTable.MaxReadBytes"/>.
     /// </returns>
-    public async Task<StoredResult?[]> FindAllAsync(long instance, IReadOnlyList<string> keys, DateTimeOffset now)
+    public async Task<StoredResult?[]> FindAllAsync(
+        ProgramRecord program,
+        IReadOnlyList<string> keys,
+        DateTimeOffset now
+    )
     {
-        SqlQuery<StoredResult>?[] queries = await database.ReadAsync(QueryAsync, subject: keys).ConfigureAwait(false);
+        long instance = program.Instance;
+        SqlQuery<StoredResult>?[] queries = await database
+            .ReadAsync(program.Id.Tenant, QueryAsync, subject: keys)
+            .ConfigureAwait(false);
         return [.. queries.Select(query => query?.Rows.SingleOrDefault())];
 
         async ValueTask<SqlQuery<StoredResult>?[]> QueryAsync(SqlTransaction transaction)
@@ -102,15 +109,17 @@ internal sealed class ResultTable(SqlDatabase database)
     }
 
     /// <summary>Returns a retained result unless it had expired at <paramref name="now"/>.</summary>
-    public async Task<StoredResult?> FindAsync(long instance, string key, DateTimeOffset now) =>
-        (await FindAllAsync(instance, [key], now).ConfigureAwait(false))[0];
+    public async Task<StoredResult?> FindAsync(ProgramRecord program, string key, DateTimeOffset now) =>
+        (await FindAllAsync(program, [key], now).ConfigureAwait(false))[0];
 
     public static ulong HashOf(string key) => XxHash3.HashToUInt64(EncodeKey(key));
 
     /// <summary>Returns the <see cref="ResultTable.HashOf"/> of the keys of a program's retained results.</summary>
-    public Task<IReadOnlyList<ulong>> HashKeysAsync(long instance, int limit) =>
-        database.QueryAsync($"SELECT key FROM iridium_call WHERE {Owned.By(instance)} LIMIT {limit}", row =>
-            XxHash3.HashToUInt64(row.Bytes("key"))
+    public Task<IReadOnlyList<ulong>> HashKeysAsync(ProgramRecord program, int limit) =>
+        database.QueryAsync(
+            program.Id.Tenant,
+            $"SELECT key FROM iridium_call WHERE {Owned.By(program.Instance)} LIMIT {limit}",
+            row => XxHash3.HashToUInt64(row.Bytes("key"))
         );
 
     /// <summary>Deletes one page of expired results in each of the database's lanes.</summary>
@@ -121,6 +130,7 @@ internal sealed class ResultTable(SqlDatabase database)
         SqlText expired = $"FROM iridium_call WHERE expires_at <= {now} ORDER BY expires_at";
         IReadOnlyList<(string? Name, int Results)> tenants = await database
             .QueryAsync(
+                NodeTask.Housekeeping,
                 $"""
                 SELECT (SELECT name FROM iridium_tenant WHERE id = page.tenant) AS name, COUNT(*) AS results
                 FROM (SELECT tenant {expired} LIMIT {limit}) page GROUP BY page.tenant
@@ -132,7 +142,7 @@ internal sealed class ResultTable(SqlDatabase database)
         SqlText delete = $"DELETE FROM iridium_call WHERE {Db.Rows($"{expired} LIMIT {SweepPage} {Db.SkipLocked}")}";
         int lanes = (tenants.Sum(tenant => tenant.Results) + SweepPage - 1) / SweepPage;
         int[] deleted = await Task.WhenAll(
-                Enumerable.Range(0, lanes).Select(_ => database.ExecuteAsync("sweep", delete))
+                Enumerable.Range(0, lanes).Select(_ => database.ExecuteAsync(NodeTask.Housekeeping, "sweep", delete))
             )
             .ConfigureAwait(false);
         foreach (string tenant in tenants.Select(tenant => tenant.Name).OfType<string>())

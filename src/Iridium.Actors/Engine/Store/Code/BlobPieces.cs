@@ -70,10 +70,11 @@ internal static class BlobPieces
     }
 
     /// <summary>Joins the pieces that the store has. The caller checks the result's hash.</summary>
-    public static async Task<byte[]> GetAsync(SqlDatabase database, BlobHash hash)
+    public static async Task<byte[]> GetAsync(SqlDatabase database, SqlAccount account, BlobHash hash)
     {
         IReadOnlyList<byte[]> pieces = await database
             .QueryAsync<byte[]>(
+                account,
                 $"""
                 SELECT p.data FROM iridium_blob_piece l JOIN iridium_blob p ON p.hash = l.piece AND p.data IS NOT NULL
                 WHERE l.whole = {hash.Hex} ORDER BY l.place

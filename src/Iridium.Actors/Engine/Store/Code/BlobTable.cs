@@ -78,7 +78,7 @@ internal sealed class BlobTable(SqlDatabase database)
                 .Storage.RequireRoomAsync(owner.Tenant, bytes, maxStoredBytes, "The code", StorageNeed.Code)
                 .ConfigureAwait(false);
         await database
-            .WriteAsync("blob", async transaction =>
+            .WriteAsync(owner.Tenant, "blob", async transaction =>
             {
                 if (!owner.RequiresTenant)
                     TenantTable.Create(transaction, owner.Tenant);
@@ -91,7 +91,7 @@ internal sealed class BlobTable(SqlDatabase database)
             })
             .ConfigureAwait(false);
         database.Storage.Add(owner.Tenant, Math.Max(bytes, RowBytes));
-        await EndPutAsync(database, hashes.Zip(blobs)).ConfigureAwait(false);
+        await EndPutAsync(database, owner.Tenant, hashes.Zip(blobs)).ConfigureAwait(false);
         return hashes;
     }
 
@@ -108,10 +108,14 @@ internal sealed class BlobTable(SqlDatabase database)
     }
 
     /// <summary>Completes the blobs of a committed transaction. Only then may a version refer to them.</summary>
-    public static async Task EndPutAsync(SqlDatabase database, IEnumerable<(BlobHash, ReadOnlyMemory<byte>)> blobs)
+    public static async Task EndPutAsync(
+        SqlDatabase database,
+        string tenant,
+        IEnumerable<(BlobHash, ReadOnlyMemory<byte>)> blobs
+    )
     {
         foreach (Func<SqlTransaction, ValueTask<bool>> step in RemainingSteps(blobs))
-            await database.WriteAsync("blob", step).ConfigureAwait(false);
+            await database.WriteAsync(tenant, "blob", step).ConfigureAwait(false);
     }
 
     /// <summary>Returns the transactions of <see cref="EndPutAsync"/>, for a caller that must add to each.</summary>
@@ -123,7 +127,10 @@ internal sealed class BlobTable(SqlDatabase database)
             .SelectMany(blob => BlobPieces.StepsOf(blob.Hash, blob.Data));
 
     private Task<bool> IsNewAsync(string tenant, BlobHash hash) =>
-        database.FindAsync<bool>($"SELECT {IsUnused($"{hash.Hex}", $"AND tenant = {TenantTable.IdOf(tenant)}")}");
+        database.FindAsync<bool>(
+            tenant,
+            $"SELECT {IsUnused($"{hash.Hex}", $"AND tenant = {TenantTable.IdOf(tenant)}")}"
+        );
 
     /// <summary>Stores a blob for a tenant that exists.</summary>
     public static void Put(SqlTransaction transaction, BlobHash hash, ReadOnlyMemory<byte> blob, BlobOwner owner)
@@ -160,9 +167,9 @@ internal sealed class BlobTable(SqlDatabase database)
             """
         );
 
-    public async Task<byte[]> GetAsync(BlobHash hash)
+    public async Task<byte[]> GetAsync(string tenant, BlobHash hash)
     {
-        byte[]? blob = await ReadAsync(hash).ConfigureAwait(false);
+        byte[]? blob = await ReadAsync(tenant, hash).ConfigureAwait(false);
         return blob is not null && BlobHash.Of(blob) == hash
             ? blob
             : throw new StoreDamagedException(
@@ -178,47 +185,51 @@ internal sealed class BlobTable(SqlDatabase database)
     {
         SqlText list = SqlText.Join(", ", hashes.Select(SqlText (hash) => $"{hash.Hex}"));
         IReadOnlyList<(BlobHash, byte[]?)> rows = await database
-            .QueryAsync($"SELECT hash, data FROM iridium_blob WHERE hash IN ({list})", row =>
+            .QueryAsync(NodeTask.Administration, $"SELECT hash, data FROM iridium_blob WHERE hash IN ({list})", row =>
                 (new BlobHash(row.Text("hash")), row.BytesOrNull("data"))
             )
             .ConfigureAwait(false);
         foreach ((BlobHash hash, byte[]? data) in rows)
         {
-            byte[] blob = data ?? await BlobPieces.GetAsync(database, hash).ConfigureAwait(false);
+            byte[] blob = data
+                ?? await BlobPieces.GetAsync(database, NodeTask.Administration, hash).ConfigureAwait(false);
             if (BlobHash.Of(blob) == hash)
                 yield return (hash, blob);
         }
     }
 
     /// <returns>"missing" or "corrupt"; null if the blob is intact, or nothing refers to it any more.</returns>
-    public async Task<string?> FindDamageAsync(BlobHash hash)
+    public async Task<string?> FindDamageAsync(string tenant, BlobHash hash)
     {
         // A blob is stored before anything refers to it and deleted afterwards, so one that is absent between two
         // checks of its references is really missing.
-        if (!await IsReferencedAsync(hash).ConfigureAwait(false))
+        if (!await IsReferencedAsync(tenant, hash).ConfigureAwait(false))
             return null;
-        byte[]? blob = await ReadAsync(hash).ConfigureAwait(false);
+        byte[]? blob = await ReadAsync(tenant, hash).ConfigureAwait(false);
         if (blob is not null && BlobHash.Of(blob) == hash)
             return null;
-        if (!await IsReferencedAsync(hash).ConfigureAwait(false))
+        if (!await IsReferencedAsync(tenant, hash).ConfigureAwait(false))
             return null;
         return blob is null ? "missing" : "corrupt";
     }
 
-    private Task<bool> IsReferencedAsync(BlobHash hash) =>
+    private Task<bool> IsReferencedAsync(string tenant, BlobHash hash) =>
         database.FindAsync<bool>(
+            tenant,
             $"""
             SELECT 1 WHERE EXISTS (SELECT 1 FROM iridium_deployment WHERE template = {hash.Hex} OR image = {hash.Hex})
                 OR EXISTS (SELECT 1 FROM iridium_origin WHERE template = {hash.Hex} OR image = {hash.Hex})
             """
         );
 
-    private async Task<byte[]?> ReadAsync(BlobHash hash)
+    private async Task<byte[]?> ReadAsync(string tenant, BlobHash hash)
     {
         IReadOnlyList<byte[]?> rows = await database
-            .QueryAsync<byte[]?>($"SELECT data FROM iridium_blob WHERE hash = {hash.Hex}")
+            .QueryAsync<byte[]?>(tenant, $"SELECT data FROM iridium_blob WHERE hash = {hash.Hex}")
             .ConfigureAwait(false);
-        return rows is [var data] ? data ?? await BlobPieces.GetAsync(database, hash).ConfigureAwait(false) : null;
+        return rows is [var data]
+            ? data ?? await BlobPieces.GetAsync(database, tenant, hash).ConfigureAwait(false)
+            : null;
     }
 
     /// <summary>
@@ -231,6 +242,7 @@ internal sealed class BlobTable(SqlDatabase database)
     {
         SqlText matches = $"template = {template.Hex} AND tenant = {TenantTable.IdOf(tenant)}";
         return database.FindAsync<bool>(
+            tenant,
             $"""
             SELECT 1 WHERE EXISTS (SELECT 1 FROM iridium_origin WHERE {matches})
                 OR EXISTS (SELECT 1 FROM iridium_deployment WHERE {matches})
@@ -255,6 +267,7 @@ internal sealed class BlobTable(SqlDatabase database)
     /// <summary>Ends the protection of the blobs that were stored for an owner.</summary>
     public Task ReleaseAsync(BlobOwner owner) =>
         database.ExecuteAsync(
+            owner.Tenant,
             "blob",
             $"""
             {Release} WHERE tenant = {TenantTable.RowOf(owner.Tenant)} AND kind = {owner.Kind} AND holder = {owner.Name}
@@ -303,8 +316,10 @@ internal sealed class BlobTable(SqlDatabase database)
     /// <returns>Whether the page was full.</returns>
     public async Task<bool> SweepAsync(DateTimeOffset now)
     {
-        bool hasReleased = await SweepAsync($"held_since IS NULL").ConfigureAwait(false);
-        bool hasExpired = await SweepAsync($"held_since <= {HistoryRetention.Cutoff(now, Hold)}").ConfigureAwait(false);
+        SqlAccount account = NodeTask.Housekeeping;
+        bool hasReleased = await SweepAsync(account, $"held_since IS NULL").ConfigureAwait(false);
+        bool hasExpired = await SweepAsync(account, $"held_since <= {HistoryRetention.Cutoff(now, Hold)}")
+            .ConfigureAwait(false);
         return hasReleased || hasExpired;
     }
 
@@ -317,20 +332,21 @@ internal sealed class BlobTable(SqlDatabase database)
 
     /// <summary>Removes one page of a tenant's released holds, and their blobs unless those are still needed.</summary>
     /// <returns>Whether the page was full.</returns>
-    public Task<bool> SweepReleasedAsync(long tenant) => SweepAsync($"held_since IS NULL AND tenant = {tenant}");
+    public Task<bool> SweepReleasedAsync(SqlAccount account, long tenant) =>
+        SweepAsync(account, $"held_since IS NULL AND tenant = {tenant}");
 
     /// <summary>Removes all of a tenant's released holds, and their blobs unless those are still needed.</summary>
-    public async Task SweepAllReleasedAsync(long tenant)
+    public async Task SweepAllReleasedAsync(SqlAccount account, long tenant)
     {
-        while (await SweepReleasedAsync(tenant).ConfigureAwait(false))
+        while (await SweepReleasedAsync(account, tenant).ConfigureAwait(false))
             continue;
     }
 
-    private async Task<bool> SweepAsync(SqlText hasEnded)
+    private async Task<bool> SweepAsync(SqlAccount account, SqlText hasEnded)
     {
         SqlText ended = $"FROM iridium_blob_hold WHERE {hasEnded} LIMIT {PageSize}";
-        var holds = await database.QueryAsync<EndedHold>($"SELECT hash, tenant {ended}").ConfigureAwait(false);
-        return holds.Count > 0 && await database.DeleteAsync(Remove).ConfigureAwait(false);
+        var holds = await database.QueryAsync<EndedHold>(account, $"SELECT hash, tenant {ended}").ConfigureAwait(false);
+        return holds.Count > 0 && await database.DeleteAsync(account, Remove).ConfigureAwait(false);
 
         ValueTask<bool> Remove(SqlTransaction transaction)
         {

@@ -130,8 +130,10 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
 
     private async Task<bool> RunTransactionAsync(List<PendingCommit> commits, CommitMode mode)
     {
+        SqlAccount shared = commits.Select(commit => commit.Tenant).ToArray();
         await database
             .WriteAsync(
+                shared,
                 "commit",
                 write => new CommitBatch(write, options, _storedOrigins.ContainsKey).WriteAsync(commits, mode),
                 commits

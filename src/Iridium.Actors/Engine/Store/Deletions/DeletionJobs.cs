@@ -47,14 +47,14 @@ internal sealed class DeletionJobs(SqlDatabase database)
     {
         SqlText origins = $"SELECT o.id {DeploymentTable.Origins(tenant, name)}";
         SqlText programs = $"SELECT COUNT(*) FROM iridium_program WHERE origin IN ({origins})";
-        long count = await database.FindAsync<long>(programs).ConfigureAwait(false);
+        long count = await database.FindAsync<long>(tenant, programs).ConfigureAwait(false);
         long id = database.Environment.NewAscendingId();
         JobRecord job = JobRecord.New(id, JobAction.DeleteDeployment, tenant, name, rate, count, now);
         job = await CountEventsAsync(job).ConfigureAwait(false);
         while (true)
         {
             (bool isDone, JobRecord? started) = await database
-                .DeleteAsync(transaction => HideDeploymentAsync(transaction, job, maxJobs))
+                .DeleteAsync(tenant, transaction => HideDeploymentAsync(transaction, job, maxJobs))
                 .ConfigureAwait(false);
             if (isDone)
                 return started;
@@ -71,7 +71,9 @@ internal sealed class DeletionJobs(SqlDatabase database)
         long count = found?.Usage.Programs ?? 0;
         JobRecord job = JobRecord.New(id, JobAction.DeleteTenant, tenant, deployment: null, rate, count, now);
         job = await CountEventsAsync(job).ConfigureAwait(false);
-        return await database.DeleteAsync(transaction => HideTenantAsync(transaction, job)).ConfigureAwait(false);
+        return await database
+            .DeleteAsync(NodeTask.Settings, transaction => HideTenantAsync(transaction, job))
+            .ConfigureAwait(false);
     }
 
     /// <summary>Does a bounded part of a job's work, and completes the job if none is left.</summary>
@@ -83,18 +85,26 @@ internal sealed class DeletionJobs(SqlDatabase database)
         if (isFirstPage && await new Notices(database).AnnounceDeletionAsync(job).ConfigureAwait(false))
             return 0;
         int deleted = await database
-            .DeleteAsync(transaction => DeleteProgramsAsync(transaction, job, maxPrograms))
+            .DeleteAsync(job.Description.Tenant, transaction => DeleteProgramsAsync(transaction, job, maxPrograms))
             .ConfigureAwait(false);
-        bool hasData = await _deletions.PurgeTenantPageAsync(job.TenantId).ConfigureAwait(false);
+        bool hasData = await _deletions
+            .PurgeTenantPageAsync(job.Description.Tenant, job.TenantId)
+            .ConfigureAwait(false);
         if (deleted == maxPrograms || hasData)
             return deleted;
-        if (await database.DeleteAsync(transaction => DeleteRemainsAsync(transaction, job)).ConfigureAwait(false))
+        if (
+            await database
+                .DeleteAsync(job.Description.Tenant, transaction => DeleteRemainsAsync(transaction, job))
+                .ConfigureAwait(false)
+        )
             return deleted;
-        if (await _blobs.SweepReleasedAsync(job.TenantId).ConfigureAwait(false))
+        if (await _blobs.SweepReleasedAsync(job.Description.Tenant, job.TenantId).ConfigureAwait(false))
             return deleted;
         // On a full disk the node may have no lease, and then nothing sweeps.
         await database.ReclaimSpaceAsync().ConfigureAwait(false);
-        await database.DeleteAsync(transaction => CompleteAsync(transaction, job, now)).ConfigureAwait(false);
+        await database
+            .DeleteAsync(job.Description.Tenant, transaction => CompleteAsync(transaction, job, now))
+            .ConfigureAwait(false);
         database.Storage.NoteChange(job.Description.Tenant);
         return deleted;
     }

@@ -87,7 +87,9 @@ internal static class DeletionLog
 
     /// <summary>Updates <see cref="SqlDatabase.LatestDeletion"/>.</summary>
     public static async Task ReadLatestAsync(SqlDatabase database) =>
-        database.LatestDeletion.Raise(await database.FindAsync<long>($"SELECT {Latest}").ConfigureAwait(false));
+        database.LatestDeletion.Raise(
+            await database.FindAsync<long>(NodeTask.Settings, $"SELECT {Latest}").ConfigureAwait(false)
+        );
 
     /// <summary>
     /// Reads the deletions of a name. The program of a deleted deployment counts although it still has its row.
@@ -195,7 +197,7 @@ internal static class DeletionLog
             UNION ALL SELECT NULL, expired_deletion, FALSE FROM iridium_tenant WHERE name = {tenant}
             ORDER BY number DESC LIMIT {MaxExported}
             """;
-        IReadOnlyList<Deletion> latest = await database.QueryAsync<Deletion>(query).ConfigureAwait(false);
+        IReadOnlyList<Deletion> latest = await database.QueryAsync<Deletion>(tenant, query).ConfigureAwait(false);
         List<Deletion> named = [.. latest.Take(MaxExported - 1).Where(one => one.Subject is not null)];
         long rest = latest.Except(named).Select(one => one.Number).DefaultIfEmpty().Max();
         return rest == 0 ? named : [new Deletion(Subject: null, rest, IsReplacement: false), .. named];
@@ -249,10 +251,13 @@ internal static class DeletionLog
     public static async Task TrimAsync(SqlDatabase database, string tenant, long most)
     {
         SqlText rows = $"FROM iridium_deletion WHERE tenant = {tenant}";
-        if (await database.FindAsync<long>($"SELECT COUNT(*) {rows}").ConfigureAwait(false) <= most + most / 8)
+        if (
+            await database.FindAsync<long>(NodeTask.Housekeeping, $"SELECT COUNT(*) {rows}").ConfigureAwait(false)
+            <= most + most / 8
+        )
             return;
         SqlText oldestKept = $"SELECT number {rows} ORDER BY +number DESC LIMIT 1 OFFSET {most - 1}";
-        long kept = await database.FindAsync<long>(oldestKept).ConfigureAwait(false);
+        long kept = await database.FindAsync<long>(NodeTask.Housekeeping, oldestKept).ConfigureAwait(false);
         SqlText isOld = $"+number < {kept} AND +number < {Db.Ticks(Db.Now)} - {MinRetention.Ticks}";
         for (long? after = long.MinValue; after is not null; )
         {
@@ -266,11 +271,13 @@ internal static class DeletionLog
     private static async Task<long?> ExpirePageAsync(SqlDatabase database, SqlText condition)
     {
         SqlText query = $"SELECT tenant, subject, number FROM iridium_deletion WHERE {condition} LIMIT {PageSize}";
-        IReadOnlyList<Expired> page = await database.QueryAsync<Expired>(query).ConfigureAwait(false);
+        IReadOnlyList<Expired> page = await database
+            .QueryAsync<Expired>(NodeTask.Housekeeping, query)
+            .ConfigureAwait(false);
         // One transaction for each tenant, and no waiting for a row, because deletions lock both in other orders.
         foreach (var expired in page.GroupBy(row => row.Tenant))
             await database
-                .WriteAsync("sweep", write => ValueTask.FromResult(Expire(write, expired)))
+                .WriteAsync(NodeTask.Housekeeping, "sweep", write => ValueTask.FromResult(Expire(write, expired)))
                 .ConfigureAwait(false);
         return page.Count == PageSize ? page[^1].Subject : null;
     }

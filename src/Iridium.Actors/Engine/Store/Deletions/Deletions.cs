@@ -58,17 +58,17 @@ internal sealed class Deletions(SqlDatabase database)
     /// </summary>
     /// <param name="isReplacement">Whether the program has ended, and a request needs its name.</param>
     /// <returns>The row as it was; null if it does not exist.</returns>
-    public async Task<ProgramRecord?> DeleteProgramAsync(long instance, bool isReplacement = false)
+    public async Task<ProgramRecord?> DeleteProgramAsync(ProgramRecord program, bool isReplacement = false)
     {
         List<LockedProgram> programs = [];
-        while (!await database.DeleteAsync(TryDeleteAsync).ConfigureAwait(false))
+        while (!await database.DeleteAsync(program.Id.Tenant, TryDeleteAsync).ConfigureAwait(false))
             continue;
-        programs.ForEach(program => database.Storage.NoteChange(program.Record.Id.Tenant));
+        programs.ForEach(deleted => database.Storage.NoteChange(deleted.Record.Id.Tenant));
         return programs.SingleOrDefault()?.Record;
 
         async ValueTask<bool> TryDeleteAsync(SqlTransaction transaction)
         {
-            programs = await LockAsync(transaction, [instance]);
+            programs = await LockAsync(transaction, [program.Instance]);
             if (isReplacement)
                 Delete(transaction, programs, isReplacement);
             else if (await EventRouter.TryCancelAsync(transaction, programs))
@@ -83,37 +83,39 @@ internal sealed class Deletions(SqlDatabase database)
     /// Removes the data of a deleted program, its children without names, and the sources that only they used.
     /// </summary>
     /// <returns>Whether it has found such children.</returns>
-    public async Task<bool> PurgeProgramAsync(long instance)
+    public async Task<bool> PurgeProgramAsync(ProgramRecord program)
     {
+        (long instance, string account) = (program.Instance, program.Id.Tenant);
         SqlText columns = $"tenant, CASE WHEN {HasOrphans} THEN 1 ELSE 0 END AS has_orphans";
         SqlText query = $"SELECT {columns} FROM iridium_tombstone WHERE instance = {instance}";
-        Tombstone? found = await database.FindAsync<Tombstone>(query).ConfigureAwait(false);
+        Tombstone? found = await database.FindAsync<Tombstone>(account, query).ConfigureAwait(false);
         if (found is { HasOrphans: true })
-            await PurgeTenantAsync(found.Tenant).ConfigureAwait(false);
-        while (await PurgePageAsync($"instance = {instance}").ConfigureAwait(false))
+            await PurgeTenantAsync(account, found.Tenant).ConfigureAwait(false);
+        while (await PurgePageAsync(account, $"instance = {instance}").ConfigureAwait(false))
             continue;
         // Without a tombstone, the sweep has come first, and goes on to remove the sources.
         if (found is not null)
-            await _blobs.SweepAllReleasedAsync(found.Tenant).ConfigureAwait(false);
+            await _blobs.SweepAllReleasedAsync(account, found.Tenant).ConfigureAwait(false);
         // On a full disk the node may have no lease, and then nothing sweeps.
         await database.ReclaimSpaceAsync().ConfigureAwait(false);
         return found is { HasOrphans: true };
     }
 
     /// <summary>Removes the data of all deleted programs of a tenant, and the sources that only they used.</summary>
-    public async Task PurgeTenantAsync(long tenant)
+    public async Task PurgeTenantAsync(SqlAccount account, long tenant)
     {
-        while (await PurgeTenantPageAsync(tenant).ConfigureAwait(false))
+        while (await PurgeTenantPageAsync(account, tenant).ConfigureAwait(false))
             continue;
-        await _blobs.SweepAllReleasedAsync(tenant).ConfigureAwait(false);
+        await _blobs.SweepAllReleasedAsync(account, tenant).ConfigureAwait(false);
     }
 
     /// <summary>Removes a page of the data of a tenant's deleted programs.</summary>
     /// <returns>Whether more may be waiting.</returns>
-    public Task<bool> PurgeTenantPageAsync(long tenant) => PurgePageAsync($"tenant = {tenant}");
+    public Task<bool> PurgeTenantPageAsync(SqlAccount account, long tenant) =>
+        PurgePageAsync(account, $"tenant = {tenant}");
 
     /// <summary>Like <see cref="PurgeTenantPageAsync"/>, for all tenants.</summary>
-    public Task<bool> PurgeAnyPageAsync() => PurgePageAsync($"instance >= {long.MinValue}");
+    public Task<bool> PurgeAnyPageAsync() => PurgePageAsync(NodeTask.Housekeeping, $"instance >= {long.MinValue}");
 
     /// <summary>
     /// Deletes a program that waits for the job of its deleted deployment, so that a new program can have its name.
@@ -125,7 +127,7 @@ internal sealed class Deletions(SqlDatabase database)
             SELECT instance FROM iridium_program
             WHERE tenant = {TenantTable.IdOf(id.Tenant)} AND name = {id.Name} AND NOT {CatalogTable.IsVisible}
             """;
-        return database.WriteIfAnyAsync("delete", holder, async (transaction, holders) =>
+        return database.WriteIfAnyAsync(id.Tenant, "delete", holder, async (transaction, holders) =>
         {
             List<LockedProgram> locked = await LockAsync(transaction, holders);
             if (locked is not [var program])
@@ -268,8 +270,9 @@ internal sealed class Deletions(SqlDatabase database)
         Notices.DeleteByTarget(transaction, $"{program.Tenant}", program.Record.Id.Name);
     }
 
-    private Task<bool> PurgePageAsync(SqlText condition) =>
+    private Task<bool> PurgePageAsync(SqlAccount account, SqlText condition) =>
         database.WriteIfAnyAsync(
+            account,
             "delete",
             $"SELECT instance FROM iridium_tombstone WHERE {condition} ORDER BY instance LIMIT {PageSize}",
             PurgePageAsync

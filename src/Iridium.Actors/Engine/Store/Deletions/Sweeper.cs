@@ -140,7 +140,7 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
         // The condition is repeated, because a row can get a later time while the deletion waits for its lock.
         SqlText deletion = $"{Db.DeletePage(table.Name, isDue, PageSize)} AND {isDue}";
         SqlText any = FirstUpTo(table.Name, table.ExpiresAt!, now, table.MayExpire);
-        return store.Database.WriteIfAnyAsync("delete", any, async (transaction, _) =>
+        return store.Database.WriteIfAnyAsync(NodeTask.Housekeeping, "delete", any, async (transaction, _) =>
         {
             transaction.AllowReserve();
             return await transaction.ExecuteAsync(deletion) == PageSize;
@@ -157,13 +157,18 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
 
     private Task<bool> DeleteEndedAsync(DateTimeOffset cutoff)
     {
-        return store.Database.WriteIfAnyAsync("sweep", Ended(cutoff), async (transaction, page) =>
-        {
-            List<LockedProgram> programs = await Deletions.LockAsync(transaction, page);
-            Deletions.Delete(transaction, programs.FindAll(program => HasExpired(program.Record)));
-            NoteChanges(programs);
-            return page.Length == PageSize;
-        });
+        return store.Database.WriteIfAnyAsync(
+            NodeTask.Housekeeping,
+            "sweep",
+            Ended(cutoff),
+            async (transaction, page) =>
+            {
+                List<LockedProgram> programs = await Deletions.LockAsync(transaction, page);
+                Deletions.Delete(transaction, programs.FindAll(program => HasExpired(program.Record)));
+                NoteChanges(programs);
+                return page.Length == PageSize;
+            }
+        );
 
         bool HasExpired(ProgramRecord row) =>
             row is { OpenFailures: 0, State: { Owner: null, WakeAt: null } } && row.State.EndedAt <= cutoff;
@@ -190,7 +195,7 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
         DateTimeOffset postponed = options.HistoryRetention < MinPostponement ? cutoff + MinPostponement : now;
         SqlText aged =
             $"SELECT instance FROM iridium_program WHERE oldest_at < {cutoff} ORDER BY oldest_at LIMIT {Programs}";
-        return store.Database.WriteIfAnyAsync("sweep", aged, async (transaction, page) =>
+        return store.Database.WriteIfAnyAsync(NodeTask.Housekeeping, "sweep", aged, async (transaction, page) =>
         {
             List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, page);
             var histories = programs.ConvertAll(program =>

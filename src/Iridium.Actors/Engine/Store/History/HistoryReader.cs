@@ -20,8 +20,9 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
     /// <summary>
     /// Reads what recovery needs, consistently. If the latest snapshot is corrupt, the previous one is used.
     /// </summary>
-    public async Task<StoredProgram> LoadAsync(long instance)
+    public async Task<StoredProgram> LoadAsync(ProgramRecord program)
     {
+        long instance = program.Instance;
         long? corrupt = null;
         while (true)
         {
@@ -29,7 +30,7 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
             SqlText latest = $"SELECT MAX(sequence) FROM iridium_snapshot WHERE {Owned.By(instance)} {earlier}";
             SqlText isLatest = $"AND sequence = ({latest})";
             SqlText followsLatest = $"AND sequence > COALESCE(({latest}), 0)";
-            var found = await ReadAsync(instance, isLatest, followsLatest, corrupt ?? 0).ConfigureAwait(false);
+            var found = await ReadAsync(program, isLatest, followsLatest, corrupt ?? 0).ConfigureAwait(false);
             if (found is not var (check, outputEnd))
                 return new StoredProgram(null, [], 0);
             if (check.CorruptSnapshots is not [long sequenceNr])
@@ -52,9 +53,10 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
     /// <param name="allowsDamage">
     /// Whether to read each segment up to its first damage instead, even if the program cannot be recovered.
     /// </param>
-    public async Task<StoredHistory> LoadAllAsync(long instance, bool allowsDamage = false)
+    public async Task<StoredHistory> LoadAllAsync(ProgramRecord program, bool allowsDamage = false)
     {
-        if (await ReadAsync(instance, SqlText.Empty, SqlText.Empty).ConfigureAwait(false) is not var (check, outputEnd))
+        long instance = program.Instance;
+        if (await ReadAsync(program, SqlText.Empty, SqlText.Empty).ConfigureAwait(false) is not var (check, outputEnd))
             return new StoredHistory([], []);
         if (!allowsDamage && !check.IsRecoverable)
             throw Unrecoverable(instance, check);
@@ -85,13 +87,14 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
     /// Gives a lost entry an empty row, so that a restore can append after it. The row fails its checksum, so the entry
     /// still counts as damaged.
     /// </summary>
-    public Task MarkLostAsync(long instance, long sequenceNr) =>
+    public Task MarkLostAsync(ProgramRecord program, long sequenceNr) =>
         database.ExecuteAsync(
+            program.Id.Tenant,
             "repair",
             $"""
             {HistoryTables.InsertEntry} SELECT tenant, instance, {sequenceNr}, created_at, {long.MaxValue},
                 {Array.Empty<byte>()}
-            FROM iridium_program WHERE instance = {instance} ON CONFLICT DO NOTHING
+            FROM iridium_program WHERE instance = {program.Instance} ON CONFLICT DO NOTHING
             """
         );
 
@@ -99,22 +102,28 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
     /// <param name="known">A sequence number that is known to have been written.</param>
     /// <returns>Null if the program has been deleted.</returns>
     private async Task<(HistoryCheck Check, long OutputEnd)?> ReadAsync(
-        long instance,
+        ProgramRecord program,
         SqlText ofSnapshots,
         SqlText ofEntries,
         long known = 0,
         [CallerMemberName] string operation = ""
     )
     {
+        long instance = program.Instance;
         SqlText ofProgram = $"WHERE {Owned.By(instance)}";
-        SqlText program = $"""
+        SqlText ends = $"""
             SELECT {HistoryTables.Proven} AS proven, {OutputTable.End} AS output_end
             FROM iridium_program p WHERE instance = {instance}
             """;
         SqlText snapshots = $"{HistoryTables.SelectSnapshots} {ofProgram} {ofSnapshots} ORDER BY sequence";
         SqlText entries = $"{HistoryTables.SelectEntries} {ofProgram} {ofEntries} ORDER BY sequence";
         Rows rows = await database
-            .ReadAsync(transaction => ValueTask.FromResult(Query(transaction)), subject: instance, operation)
+            .ReadAsync(
+                program.Id.Tenant,
+                transaction => ValueTask.FromResult(Query(transaction)),
+                subject: instance,
+                operation
+            )
             .ConfigureAwait(false);
         return rows.Program is [var (proven, outputEnd)]
             ? (new HistoryCheck(instance, rows.Snapshots, rows.Entries, Math.Max(proven, known)), outputEnd)
@@ -122,7 +131,7 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
 
         Rows Query(SqlTransaction transaction) =>
             new(
-                transaction.Add(program, row => (row.Long("proven"), row.Long("output_end"))).Rows,
+                transaction.Add(ends, row => (row.Long("proven"), row.Long("output_end"))).Rows,
                 transaction.Add(snapshots, HistoryTables.Read).Rows,
                 transaction.Add(entries, HistoryTables.Read).Rows
             );

@@ -71,11 +71,12 @@ internal sealed class OutputTable(SqlDatabase database)
     /// <summary>
     /// Reads the chunks that end after an offset, in order, until about <paramref name="maxCharacters"/> are reached.
     /// </summary>
-    public Task<IReadOnlyList<OutputChunk>> ReadAsync(long instance, long offset, int maxCharacters)
+    public Task<IReadOnlyList<OutputChunk>> ReadAsync(string tenant, long instance, long offset, int maxCharacters)
     {
         // The page is measured from the first chunk that is left, and ends with the chunk that crosses the limit.
         SqlText following = $"FROM iridium_output WHERE {Owned.By(instance)} AND end_offset";
         return database.QueryAsync(
+            tenant,
             $"""
             SELECT start_offset, written_at, data, is_error {following} > {offset} AND end_offset <= COALESCE(
                 (SELECT MIN(end_offset) {following} >= {Math.Max(1, maxCharacters)}

@@ -39,21 +39,26 @@ internal sealed class JobTable(SqlDatabase database)
             $"tenant = {owner} AND kind <> 'delete_tenant'"
         );
 
-    public Task<JobRecord?> FindAsync(long id) => database.FindAsync($"{Select} WHERE id = {id} AND {IsKept}", Read);
+    public Task<JobRecord?> FindAsync(long id) =>
+        database.FindAsync(NodeTask.Administration, $"{Select} WHERE id = {id} AND {IsKept}", Read);
 
     /// <summary>Reads the jobs of one <see cref="JobRecord.Owner"/>, the newest first.</summary>
     public Task<IReadOnlyList<JobRecord>> ListAsync(string? owner) =>
-        database.QueryAsync($"{Select} WHERE {IsOwnedBy(owner)} AND {IsKept} ORDER BY id DESC", Read);
+        database.QueryAsync(
+            SqlAccount.Of(owner, NodeTask.Administration),
+            $"{Select} WHERE {IsOwnedBy(owner)} AND {IsKept} ORDER BY id DESC",
+            Read
+        );
 
     public Task<IReadOnlyList<JobRecord>> ListRunningAsync() =>
-        database.QueryAsync($"{Select} {WhereRunning} ORDER BY id", Read);
+        database.QueryAsync(NodeTask.Polling, $"{Select} {WhereRunning} ORDER BY id", Read);
 
     /// <summary>Adds a job, unless one with the same goal is running.</summary>
     /// <param name="goal">What distinguishes the job from others of its action and deployment.</param>
     /// <returns>The job that is running.</returns>
     /// <exception cref="QuotaExceededException">The tenant has <paramref name="maxRunning"/> jobs.</exception>
     public Task<JobRecord> StartAsync(JobRecord job, string goal, int? maxRunning = null) =>
-        database.WriteAsync("job", async transaction =>
+        database.WriteAsync(job.Description.Tenant, "job", async transaction =>
         {
             await TenantTable.LockAsync(transaction, job.Description.Tenant);
             if (await JoinAsync(transaction, job, goal) is { } running)
@@ -66,6 +71,7 @@ internal sealed class JobTable(SqlDatabase database)
     /// <summary>Reads the programs that a job has selected, except those that have been deleted since.</summary>
     public Task<IReadOnlyList<ProgramRecord>> ReadProgramsAsync(string tenant, long[] instances) =>
         database.QueryAsync(
+            tenant,
             $"""
             SELECT {CatalogTable.Columns} FROM iridium_program p JOIN iridium_origin o ON o.id = p.origin
             WHERE p.instance IN {instances} AND o.deleted_by IS NULL
@@ -79,7 +85,7 @@ internal sealed class JobTable(SqlDatabase database)
     /// </summary>
     /// <param name="next">Null completes the job.</param>
     public Task RecordStepAsync(JobRecord job, JobCounts outcomes, JobSelection? next, DateTimeOffset now) =>
-        database.WriteAsync("job", async transaction =>
+        database.WriteAsync(job.Description.Tenant, "job", async transaction =>
         {
             if (!await TryTakeStepAsync(transaction, job))
                 return false;
@@ -108,20 +114,23 @@ internal sealed class JobTable(SqlDatabase database)
 
     public Task SetRateAsync(JobRecord job, int? rate) =>
         database.ExecuteAsync(
+            job.Description.Tenant,
             "job",
             $"UPDATE iridium_job SET rate = {(long?)rate} WHERE id = {job.Id} AND {IsRunning}"
         );
 
     /// <summary>Ends a job early, if it is still running.</summary>
     public Task EndAsync(JobRecord job, JobStatus status, string? error, DateTimeOffset now) =>
-        database.WriteAsync("job", transaction => ValueTask.FromResult(End(transaction, job, status, error, now)));
+        database.WriteAsync(job.Description.Tenant, "job", transaction =>
+            ValueTask.FromResult(End(transaction, job, status, error, now))
+        );
 
     /// <summary>Deletes one page of the jobs that ended before a time.</summary>
     /// <returns>Whether there may be more.</returns>
     public Task<bool> SweepAsync(DateTimeOffset cutoff, int limit)
     {
         SqlText ended = Sweepable(cutoff, limit);
-        return database.WriteIfAnyAsync("sweep", ended, async (transaction, page) =>
+        return database.WriteIfAnyAsync(NodeTask.Housekeeping, "sweep", ended, async (transaction, page) =>
         {
             List<long> tenants = await transaction.QueryAsync<long>(
                 $"SELECT DISTINCT tenant_id FROM iridium_job WHERE id IN {page} AND {IsBatch}"

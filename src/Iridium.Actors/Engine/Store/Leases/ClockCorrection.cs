@@ -37,7 +37,7 @@ internal sealed class ClockCorrection(SqlDatabase database, ILogger logger)
     /// <returns>False, because it leaves no work.</returns>
     public async Task<bool> SweepAsync(DateTimeOffset now, ScheduleTable schedules)
     {
-        if (await database.FindAsync<long?>(Sweepable).ConfigureAwait(false) is not { } ticks)
+        if (await database.FindAsync<long?>(NodeTask.Housekeeping, Sweepable).ConfigureAwait(false) is not { } ticks)
             return false;
         await schedules.AlignAllAsync(now).ConfigureAwait(false);
         await WakeProgramsAsync(now, now.AddTicks(ticks) + Tolerance).ConfigureAwait(false);
@@ -48,7 +48,9 @@ internal sealed class ClockCorrection(SqlDatabase database, ILogger logger)
         await ResetAsync("iridium_tenant", "nearly_full_at", $"{now}", $"NULL").ConfigureAwait(false);
         await ResetAsync("iridium_deployment", "recipe_retry_at", $"{now}", $"{now}").ConfigureAwait(false);
         await ResetAsync("iridium_deployment", "waits_since", $"{now}", $"{now}").ConfigureAwait(false);
-        await database.ExecuteAsync("sweep", $"UPDATE iridium_store SET clock_at = {Db.Now}").ConfigureAwait(false);
+        await database
+            .ExecuteAsync(NodeTask.Housekeeping, "sweep", $"UPDATE iridium_store SET clock_at = {Db.Now}")
+            .ConfigureAwait(false);
         logger.ClockWentBack(TimeSpan.FromSeconds(ticks / TimeSpan.TicksPerSecond));
         return false;
     }
@@ -63,12 +65,16 @@ internal sealed class ClockCorrection(SqlDatabase database, ILogger logger)
                 OR reserved_until IS NOT NULL OR {now} < (SELECT j.written_at FROM iridium_journal j
                     WHERE j.tenant = p.tenant AND j.instance = p.instance ORDER BY j.sequence DESC LIMIT 1))
             """;
-        foreach (long[] page in (await database.QueryAsync<long>(query).ConfigureAwait(false)).Chunk(PageSize))
+        foreach (
+            long[] page in (await database.QueryAsync<long>(NodeTask.Housekeeping, query).ConfigureAwait(false)).Chunk(
+                PageSize
+            )
+        )
         {
             SqlText programs = $"FROM iridium_program WHERE instance IN {page} AND wake_at > {now} {Db.SkipLocked}";
             SqlText wake =
                 $"UPDATE iridium_program SET wake_at = {now}, reserved_until = NULL WHERE {Db.Rows(programs)}";
-            await database.ExecuteAsync("sweep", wake).ConfigureAwait(false);
+            await database.ExecuteAsync(NodeTask.Housekeeping, "sweep", wake).ConfigureAwait(false);
         }
     }
 
@@ -78,7 +84,7 @@ internal sealed class ClockCorrection(SqlDatabase database, ILogger logger)
         (SqlText rows, SqlText time) = (SqlText.Raw(table), SqlText.Raw(column));
         SqlText page = $"FROM {rows} WHERE {time} > {latest} LIMIT {PageSize} {Db.Lock}";
         SqlText update = $"UPDATE {rows} SET {time} = {value} WHERE {Db.Rows(page)}";
-        while (await database.ExecuteAsync("sweep", update).ConfigureAwait(false) == PageSize)
+        while (await database.ExecuteAsync(NodeTask.Housekeeping, "sweep", update).ConfigureAwait(false) == PageSize)
             continue;
     }
 }

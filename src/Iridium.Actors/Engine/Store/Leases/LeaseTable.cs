@@ -17,7 +17,7 @@ internal sealed record NodeReading(IReadOnlyList<NodeRecord> Nodes, DateTimeOffs
 /// </summary>
 internal sealed class LeaseTable(SqlDatabase database)
 {
-    private const string Operation = SqlDatabase.LeaseWrite;
+    private const string Operation = "lease";
 
     /// <summary>Large enough to need new pages, which a full disk cannot provide.</summary>
     private const int ProbeBytes = 64 << 10;
@@ -64,8 +64,9 @@ internal sealed class LeaseTable(SqlDatabase database)
         Remember(
             await database
                 .ReadAsync(
+                    NodeTask.Lease,
                     transaction => ValueTask.FromResult(new Reading(transaction, _revisions)),
-                    operation: SqlDatabase.LeaseRead
+                    operation: "read leases"
                 )
                 .ConfigureAwait(false)
         );
@@ -104,6 +105,7 @@ internal sealed class LeaseTable(SqlDatabase database)
     /// </summary>
     public Task ReturnAsync(long node) =>
         database.ExecuteAsync(
+            NodeTask.Lease,
             Operation,
             $"""
             UPDATE iridium_node SET has_crashed = NOT is_removed, is_revoked = TRUE, is_stopping = TRUE
@@ -116,7 +118,7 @@ internal sealed class LeaseTable(SqlDatabase database)
     public async Task<IReadOnlyList<Verdict>> ApplyAsync(Func<IReadOnlyList<NodeRecord>, IReadOnlyList<Verdict>> decide)
     {
         (Verdict Verdict, SqlStatement Statement)[] written = await database
-            .WriteAsync(Operation, async transaction =>
+            .WriteAsync(NodeTask.Lease, Operation, async transaction =>
             {
                 Reading table = await LockAsync(transaction);
                 return decide(table.Result.Nodes).Select(verdict => (verdict, Write(transaction, verdict))).ToArray();
@@ -132,6 +134,7 @@ internal sealed class LeaseTable(SqlDatabase database)
     /// </remarks>
     public Task<bool> IsAppliedAsync(long revision) =>
         database.FindAsync<bool>(
+            NodeTask.Polling,
             $"""
             SELECT NOT EXISTS (SELECT 1 FROM iridium_node n, iridium_store s
                 WHERE NOT n.is_revoked
@@ -143,7 +146,11 @@ internal sealed class LeaseTable(SqlDatabase database)
     /// <summary>Returns whether a node that owns programs holds a lease, and if not, whether it has crashed.</summary>
     public async Task<OwnerStatus> FindOwnerAsync(long node) =>
         await database
-            .QueryAsync($"SELECT is_revoked, has_crashed FROM iridium_node WHERE id = {node}", ToOwnerStatus)
+            .QueryAsync(
+                NodeTask.Polling,
+                $"SELECT is_revoked, has_crashed FROM iridium_node WHERE id = {node}",
+                ToOwnerStatus
+            )
             .ConfigureAwait(false)
             is [var status]
             ? status
@@ -156,7 +163,7 @@ internal sealed class LeaseTable(SqlDatabase database)
     public Task ProbeAsync(long node)
     {
         byte[] data = RandomNumberGenerator.GetBytes(ProbeBytes);
-        return database.WriteAsync("probe", transaction =>
+        return database.WriteAsync(NodeTask.Polling, "probe", transaction =>
         {
             transaction.Add($"{HistoryTables.InsertEntry} VALUES (0, {-node}, 1, {Db.Now}, 0, {data})");
             return ValueTask.FromResult(
@@ -168,6 +175,7 @@ internal sealed class LeaseTable(SqlDatabase database)
     /// <summary>Reads all programs whose rows name a node as their owner.</summary>
     public Task<IReadOnlyList<(long Instance, ProgramId Id)>> ListOwnedAsync(long node) =>
         database.QueryAsync(
+            NodeTask.Polling,
             $"""
             SELECT p.instance, t.name AS tenant, p.name FROM iridium_program p {Db.Index("iridium_program_owner")}
                 JOIN iridium_tenant t ON t.id = p.tenant
@@ -182,7 +190,7 @@ internal sealed class LeaseTable(SqlDatabase database)
     /// </summary>
     /// <returns>The number of programs released.</returns>
     public Task<int> ReleaseAsync(long node, DateTimeOffset now, int limit) =>
-        database.WriteAsync("release", async transaction =>
+        database.WriteAsync(NodeTask.Polling, "release", async transaction =>
         {
             List<long> page = await transaction.QueryAsync<long>(
                 $"SELECT instance FROM iridium_program WHERE owner = {node} LIMIT {limit}"
@@ -278,7 +286,7 @@ internal sealed class LeaseTable(SqlDatabase database)
     }
 
     private async Task<NodeReading> WriteAsync(Func<SqlTransaction, ValueTask<Reading>> body) =>
-        Remember(await database.WriteAsync(Operation, body).ConfigureAwait(false));
+        Remember(await database.WriteAsync(NodeTask.Lease, Operation, body).ConfigureAwait(false));
 
     private NodeReading Remember(Reading reading)
     {

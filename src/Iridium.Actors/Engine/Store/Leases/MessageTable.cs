@@ -30,8 +30,10 @@ internal sealed class MessageTable(SqlDatabase database)
         $"SELECT 1 FROM iridium_message WHERE {IsExpired} ORDER BY written_at LIMIT 1";
 
     // With one lane, the messages of a tenant are numbered in the order in which they were sent.
-    private readonly Batcher<SqlText, SqlStatement> _writes = new(database, lanes: 1, inserts =>
-        database.WriteAsync("relay", write => ValueTask.FromResult(Array.ConvertAll(inserts, one => write.Add(one))))
+    private readonly Batcher<SqlText, SqlStatement> _writes = new(database, lanes: 1, (shared, inserts) =>
+        database.WriteAsync(shared, "relay", write =>
+            ValueTask.FromResult(Array.ConvertAll(inserts, one => write.Add(one)))
+        )
     );
 
     /// <param name="tenant">Whose turns the write and the read take.</param>
@@ -51,6 +53,7 @@ internal sealed class MessageTable(SqlDatabase database)
     /// </remarks>
     public Task<IReadOnlyList<StoredMessage>> ReadAsync(long recipient) =>
         database.QueryAsync(
+            NodeTask.Relay,
             $"""
             SELECT number, sender, data FROM iridium_message WHERE number IN (
                 SELECT number FROM (
@@ -68,10 +71,11 @@ internal sealed class MessageTable(SqlDatabase database)
         );
 
     public Task DeleteAsync(long[] numbers) =>
-        database.DeleteAsync($"DELETE FROM iridium_message WHERE number {Db.InFew(numbers)}");
+        database.DeleteAsync(NodeTask.Relay, $"DELETE FROM iridium_message WHERE number {Db.InFew(numbers)}");
 
     /// <returns>Whether there may be more.</returns>
-    public Task<bool> SweepAsync() => database.WriteIfAnyAsync("sweep", Sweepable, async (transaction, _) =>
+    public Task<bool> SweepAsync() =>
+        database.WriteIfAnyAsync(NodeTask.Housekeeping, "sweep", Sweepable, async (transaction, _) =>
         {
             transaction.AllowReserve();
             return await transaction.ExecuteAsync(Db.DeletePage("iridium_message", IsExpired, PageRows)) == PageRows;

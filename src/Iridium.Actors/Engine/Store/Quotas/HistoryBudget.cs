@@ -26,9 +26,11 @@ internal sealed class HistoryBudget(SqlDatabase database, StorageScan scan)
                 .Select(one => one.Instance)
                 .OfType<long>();
             foreach (long[] some in programs.Distinct().Chunk(PageSize))
-                await database.DeleteAsync(write => PruneAsync(write, some, cutoff)).ConfigureAwait(false);
+                await database
+                    .DeleteAsync(NodeTask.Housekeeping, write => PruneAsync(write, some, cutoff))
+                    .ConfigureAwait(false);
         }
-        await new Deletions(database).PurgeTenantAsync(scan.Tenant).ConfigureAwait(false);
+        await new Deletions(database).PurgeTenantAsync(NodeTask.Housekeeping, scan.Tenant).ConfigureAwait(false);
     }
 
     private static async ValueTask<bool> PruneAsync(SqlTransaction transaction, long[] instances, DateTimeOffset cutoff)

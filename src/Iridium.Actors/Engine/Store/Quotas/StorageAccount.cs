@@ -404,6 +404,7 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, Semaph
 
     private Task<TenantRow?> ReadTenantAsync() =>
         database.FindAsync<TenantRow>(
+            NodeTask.Housekeeping,
             $"""
             SELECT id, stored_bytes, history_bytes, COALESCE(max_history_bytes, max_stored_bytes) AS budget
             FROM iridium_tenant WHERE name = {tenant}
@@ -412,6 +413,7 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, Semaph
 
     private Task<int> SaveAsync(long id, StorageCount count) =>
         database.ExecuteAsync(
+            NodeTask.Housekeeping,
             "count",
             $"UPDATE iridium_tenant SET stored_bytes = {count.Stored}, history_bytes = {count.History} WHERE id = {id}"
         );

@@ -111,7 +111,7 @@ internal sealed class StorageScan(SqlDatabase database, SemaphoreSlim permits, l
     private async Task<T> MeasureAsync<T>(Func<SqlTransaction, ValueTask<T>> body)
     {
         using var permit = await SemaphorePermit.TakeAsync(permits, default).ConfigureAwait(false);
-        return await database.ReadAsync(body).ConfigureAwait(false);
+        return await database.ReadAsync(NodeTask.Housekeeping, body).ConfigureAwait(false);
     }
 
     /// <summary>Measures the rows that are not part of a program.</summary>

@@ -27,8 +27,7 @@ internal sealed record UsageRecount(long Tenant, long Repairs, long Counted, lon
         string tenant,
         int pageSize,
         CancellationToken cancellationToken
-    ) =>
-        database.ReadAsync(async transaction =>
+    ) => database.ReadAsync(NodeTask.Administration, async transaction =>
         {
             List<(long Id, long Repairs)> found = await transaction.QueryAsync(
                 $"SELECT id, recounts FROM iridium_tenant WHERE name = {tenant}",
@@ -54,7 +53,8 @@ internal sealed record UsageRecount(long Tenant, long Repairs, long Counted, lon
         });
 
     /// <summary>Adds the difference to the tenant's usage, unless another repair has done so.</summary>
-    public Task RepairAsync(SqlDatabase database) => database.WriteAsync("repair", async transaction =>
+    public Task RepairAsync(SqlDatabase database) =>
+        database.WriteAsync(NodeTask.Administration, "repair", async transaction =>
         {
             SqlText fence =
                 $"UPDATE iridium_tenant SET recounts = recounts + 1 WHERE id = {Tenant} AND recounts = {Repairs}";

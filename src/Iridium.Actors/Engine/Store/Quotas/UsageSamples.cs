@@ -47,7 +47,7 @@ internal sealed class UsageSamples(SqlDatabase database)
     /// <summary>Reads the intervals from the one that contains <paramref name="since"/> to the current one.</summary>
     /// <param name="tenant">Null for all tenants.</param>
     public Task<UsageHistory> ReadAsync(string? tenant, DateTimeOffset since, TimeSpan interval, DateTimeOffset now) =>
-        database.ReadAsync(async transaction =>
+        database.ReadAsync(SqlAccount.Of(tenant, NodeTask.Administration), async transaction =>
         {
             SqlText owned = $"{IsVisible} {SqlText.If(tenant is not null, $"AND t.name = {tenant}")}";
             int minutes = interval.Ticks % TimeSpan.TicksPerHour == 0 ? Hour : 1;
@@ -89,7 +89,7 @@ internal sealed class UsageSamples(SqlDatabase database)
         SqlText anyChange = $"SELECT t.id {Changed(after)} LIMIT 1";
         long[] sampled = [];
         bool isFull = await database
-            .WriteIfAnyAsync("sweep", anyChange, async (transaction, _) =>
+            .WriteIfAnyAsync(NodeTask.Housekeeping, "sweep", anyChange, async (transaction, _) =>
             {
                 sampled = await SampleAsync(transaction, after, endOfMinute.AddMinutes(-1));
                 return sampled.Length == PageSize;

@@ -9,7 +9,7 @@ namespace Iridium.Actors.Engine.Store.Sql;
 
 /// <summary>
 /// Runs transactions on one database, with a timeout, and reports its errors as
-/// <see cref="StoreUnavailableException"/>.
+/// <see cref="StoreUnavailableException"/>. Each transaction names the <see cref="SqlAccount"/> that it works for.
 /// </summary>
 /// <remarks>
 /// A transaction's body may be run again after a rollback, and must await nothing except its
@@ -17,10 +17,6 @@ namespace Iridium.Actors.Engine.Store.Sql;
 /// </remarks>
 internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IAsyncDisposable
 {
-    // The operations that keep a node's lease. They get a connection before all others.
-    public const string LeaseWrite = "lease";
-    public const string LeaseRead = "read leases";
-
     private readonly Lock _gate = new();
     private readonly ReceiptChain _receipts = new();
     private Task<string>? _opening;
@@ -88,6 +84,7 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     /// <summary>Runs a transaction that sees one snapshot of the database and takes no locks.</summary>
     /// <param name="subject">What it is about. Tests choose by this and the operation which one fails.</param>
     public virtual async Task<T> ReadAsync<T>(
+        SqlAccount account,
         Func<SqlTransaction, ValueTask<T>> body,
         object? subject = null,
         [CallerMemberName] string operation = ""
@@ -95,50 +92,69 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     {
         await OpenAsync().ConfigureAwait(false);
         Task<T> reading = RequestMeter.Current is { } request
-            ? request.ReadAsync(() => RunAsync(operation, body, isWrite: false), Readers, Timeout)
-            : RunAsync(operation, body, isWrite: false);
+            ? request.ReadAsync(() => RunAsync(account, body, isWrite: false), Readers, Timeout)
+            : RunAsync(account, body, isWrite: false);
         return await TranslateErrorsAsync(reading).ConfigureAwait(false);
     }
 
     /// <summary>Adds queries for each of some items to one transaction, and returns them when it has run.</summary>
-    public Task<T[]> ReadEachAsync<TItem, T>(string operation, TItem[] items, Func<SqlTransaction, TItem, T> query) =>
-        ReadAsync(read => ValueTask.FromResult(Array.ConvertAll(items, item => query(read, item))), items, operation);
+    public Task<T[]> ReadEachAsync<TItem, T>(
+        SqlAccount account,
+        string operation,
+        TItem[] items,
+        Func<SqlTransaction, TItem, T> query
+    ) =>
+        ReadAsync(
+            account,
+            read => ValueTask.FromResult(Array.ConvertAll(items, item => query(read, item))),
+            items,
+            operation
+        );
 
     /// <summary>Runs a read transaction without creating or migrating the schema.</summary>
     public Task<T> InspectAsync<T>(Func<SqlTransaction, ValueTask<T>> body) =>
         TranslateErrorsAsync(RunAsync(body, isWrite: false));
 
     public async Task<IReadOnlyList<T>> QueryAsync<T>(
+        SqlAccount account,
         SqlText sql,
         Func<SqlRow, T> map,
         [CallerMemberName] string operation = ""
     ) =>
-        await ReadAsync(transaction => ValueTask.FromResult(transaction.Add(sql, map).Rows), sql, operation)
+        await ReadAsync(account, transaction => ValueTask.FromResult(transaction.Add(sql, map).Rows), sql, operation)
             .ConfigureAwait(false);
 
     /// <summary>Runs a query whose rows <see cref="SqlRow.As"/> can read.</summary>
-    public Task<IReadOnlyList<T>> QueryAsync<T>(SqlText sql, [CallerMemberName] string operation = "") =>
-        QueryAsync(sql, row => row.As<T>(), operation);
+    public Task<IReadOnlyList<T>> QueryAsync<T>(
+        SqlAccount account,
+        SqlText sql,
+        [CallerMemberName] string operation = ""
+    ) => QueryAsync(account, sql, row => row.As<T>(), operation);
 
     /// <summary>Returns the first row of a query; the default if there is none.</summary>
-    public async Task<T?> FindAsync<T>(SqlText sql, Func<SqlRow, T> map, [CallerMemberName] string operation = "") =>
-        await QueryAsync(sql, map, operation).ConfigureAwait(false) is [var row, ..] ? row : default;
+    public async Task<T?> FindAsync<T>(
+        SqlAccount account,
+        SqlText sql,
+        Func<SqlRow, T> map,
+        [CallerMemberName] string operation = ""
+    ) => await QueryAsync(account, sql, map, operation).ConfigureAwait(false) is [var row, ..] ? row : default;
 
-    public Task<T?> FindAsync<T>(SqlText sql, [CallerMemberName] string operation = "") =>
-        FindAsync(sql, row => row.As<T>(), operation);
+    public Task<T?> FindAsync<T>(SqlAccount account, SqlText sql, [CallerMemberName] string operation = "") =>
+        FindAsync(account, sql, row => row.As<T>(), operation);
 
     /// <summary>Runs a write transaction, which is on disk when the task completes.</summary>
     /// <param name="operation">What the transaction is for, as a tag of the metrics.</param>
     /// <param name="subject">What it is about; see <see cref="ReadAsync"/>.</param>
     /// <exception cref="SqlConflictException">The body has asked for it.</exception>
     public virtual async Task<T> WriteAsync<T>(
+        SqlAccount account,
         string operation,
         Func<SqlTransaction, ValueTask<T>> body,
         object? subject = null
     )
     {
         await OpenAsync().ConfigureAwait(false);
-        return await InTurnAsync(() => WriteWithReceiptAsync(operation, body)).ConfigureAwait(false);
+        return await InTurnAsync(() => WriteWithReceiptAsync(account, operation, body)).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -169,36 +185,41 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     }
 
     /// <returns>The number of rows that the statement has changed.</returns>
-    public async Task<int> ExecuteAsync(string operation, SqlText sql) =>
-        (await WriteAsync(operation, write => ValueTask.FromResult(write.Add(sql))).ConfigureAwait(false)).Changes;
+    public async Task<int> ExecuteAsync(SqlAccount account, string operation, SqlText sql) =>
+        (
+            await WriteAsync(account, operation, write => ValueTask.FromResult(write.Add(sql))).ConfigureAwait(false)
+        ).Changes;
 
     /// <summary>Runs a write transaction that deletes data, and so must succeed on a full disk if it can.</summary>
-    public Task<T> DeleteAsync<T>(Func<SqlTransaction, ValueTask<T>> body) => WriteAsync("delete", transaction =>
+    public Task<T> DeleteAsync<T>(SqlAccount account, Func<SqlTransaction, ValueTask<T>> body) =>
+        WriteAsync(account, "delete", transaction =>
         {
             transaction.AllowReserve();
             return body(transaction);
         });
 
     /// <returns>The number of rows that the statement has changed.</returns>
-    public Task<int> DeleteAsync(SqlText sql) => DeleteAsync(transaction => transaction.ExecuteAsync(sql));
+    public Task<int> DeleteAsync(SqlAccount account, SqlText sql) =>
+        DeleteAsync(account, transaction => transaction.ExecuteAsync(sql));
 
     /// <summary>Looks for a page of work without taking a lock, and writes only if there is any.</summary>
     /// <param name="query">Selects the ids for the body.</param>
     /// <returns>False if there are none; otherwise what the body returns.</returns>
     public async Task<bool> WriteIfAnyAsync(
+        SqlAccount account,
         string operation,
         SqlText query,
         Func<SqlTransaction, long[], ValueTask<bool>> body,
         [CallerMemberName] string reader = ""
     )
     {
-        long[] page = [.. await QueryAsync<long>(query, reader).ConfigureAwait(false)];
+        long[] page = [.. await QueryAsync<long>(account, query, reader).ConfigureAwait(false)];
         return page.Length > 0
-            && await WriteAsync(operation, transaction => body(transaction, page)).ConfigureAwait(false);
+            && await WriteAsync(account, operation, transaction => body(transaction, page)).ConfigureAwait(false);
     }
 
     /// <summary>Removes the copies of deleted rows from the database's log, if a node can do that.</summary>
-    public Task ScrubAsync() => InTurnAsync(() => TranslateErrorsAsync(TruncateLogAsync()));
+    public Task ScrubAsync(SqlAccount account) => InTurnAsync(() => TranslateErrorsAsync(TruncateLogAsync()));
 
     /// <summary>Returns some free space to the file system.</summary>
     /// <returns>Whether there is more.</returns>
@@ -217,7 +238,7 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
 
     protected internal abstract Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite);
 
-    /// <summary>Runs a transaction of <see cref="LeaseWrite"/> or <see cref="LeaseRead"/>.</summary>
+    /// <summary>Runs a transaction of <see cref="NodeTask.Lease"/>.</summary>
     protected virtual Task<T> RunForLeaseAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite) =>
         RunAsync(body, isWrite);
 
@@ -239,13 +260,17 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
         "Its tables were altered. "
         + "Restore a backup, choose another location, or delete the store if you no longer need its programs.";
 
-    private Task<T> RunAsync<T>(string operation, Func<SqlTransaction, ValueTask<T>> body, bool isWrite) =>
-        operation is LeaseWrite or LeaseRead ? RunForLeaseAsync(body, isWrite) : RunAsync(body, isWrite);
+    private Task<T> RunAsync<T>(SqlAccount account, Func<SqlTransaction, ValueTask<T>> body, bool isWrite) =>
+        account.Owner is NodeTask.Lease ? RunForLeaseAsync(body, isWrite) : RunAsync(body, isWrite);
 
     private Task<T> InTurnAsync<T>(Func<Task<T>> write) =>
         RequestMeter.Current is { } request ? TranslateErrorsAsync(request.WriteAsync(write, Lanes, Timeout)) : write();
 
-    private async Task<T> WriteWithReceiptAsync<T>(string operation, Func<SqlTransaction, ValueTask<T>> body)
+    private async Task<T> WriteWithReceiptAsync<T>(
+        SqlAccount account,
+        string operation,
+        Func<SqlTransaction, ValueTask<T>> body
+    )
     {
         long start = Stopwatch.GetTimestamp();
         ReceiptChain.Receipt receipt = _receipts.Begin();
@@ -253,8 +278,7 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
         SqlTransaction? lastAttempt = null;
         try
         {
-            T result = await TranslateErrorsAsync(RunAsync(operation, WithReceipt, isWrite: true))
-                .ConfigureAwait(false);
+            T result = await TranslateErrorsAsync(RunAsync(account, WithReceipt, isWrite: true)).ConfigureAwait(false);
             outcome = WriteOutcome.Committed;
             LatestDeletion.Raise(lastAttempt!.LatestDeletion?.Rows[0]);
             StoreMetrics.RecordTransaction(location.Dialect.Name, operation, start, error: null);

@@ -52,7 +52,7 @@ internal sealed class TenantTable(SqlDatabase database)
     private readonly Batcher<(string Tenant, DeploymentUsage Used, bool Creates), bool> _usage = new(
         database,
         lanes: 2,
-        batch => database.WriteAsync("usage", transaction =>
+        (shared, batch) => database.WriteAsync(shared, "usage", transaction =>
             {
                 // Two statements of one transaction must not add to the same row; see AddIndependent.
                 foreach (var items in batch.GroupBy(item => item.Tenant))
@@ -67,7 +67,7 @@ internal sealed class TenantTable(SqlDatabase database)
     );
 
     public Task<TenantDescription?> FindAsync(string tenant) =>
-        database.FindAsync($"{Select} WHERE name = {tenant} AND NOT is_provisional", Read);
+        database.FindAsync(NodeTask.Settings, $"{Select} WHERE name = {tenant} AND NOT is_provisional", Read);
 
     /// <summary>Also reads the deployments that are not active, in the same statement.</summary>
     public async Task<(TenantDescription?, Dictionary<string, DeploymentState>)> FindWithStatesAsync(string tenant)
@@ -78,7 +78,9 @@ internal sealed class TenantTable(SqlDatabase database)
             LEFT JOIN iridium_pause z ON z.tenant = {IdOf(tenant)} AND z.scope = 'deployment'
             """;
         IReadOnlyList<(TenantDescription Tenant, string? Name, DeploymentState State)> rows = await database
-            .QueryAsync(query, row => (Read(row), row.TextOrNull("deployment"), DeploymentStates.Read(row)))
+            .QueryAsync(NodeTask.Settings, query, row =>
+                (Read(row), row.TextOrNull("deployment"), DeploymentStates.Read(row))
+            )
             .ConfigureAwait(false);
         var states = rows.Where(row => row.Name is not null).ToDictionary(row => row.Name!, row => row.State);
         return (rows is [var first, ..] ? first.Tenant : null, states);
@@ -86,6 +88,7 @@ internal sealed class TenantTable(SqlDatabase database)
 
     public Task<IReadOnlyList<TenantDescription>> ListAsync(string? after, int limit) =>
         database.QueryAsync(
+            NodeTask.Administration,
             $"""
             {Select} WHERE name > {after ?? ""} AND deleted_by IS NULL AND NOT is_provisional
             ORDER BY name LIMIT {limit}
@@ -178,12 +181,14 @@ internal sealed class TenantTable(SqlDatabase database)
     /// <summary>Returns the rows of a tenant's usage. A deployment can have several.</summary>
     public Task<IReadOnlyList<DeploymentUsage>> ListUsageAsync(string tenant) =>
         database.QueryAsync(
+            tenant,
             $"SELECT deployment, calls, fuel FROM iridium_usage WHERE tenant = {RowOf(tenant)}",
             row => new DeploymentUsage(row.Text("deployment"), row.Long("calls"), row.Long("fuel"))
         );
 
     /// <summary>Creates the tenant if necessary, and changes its settings.</summary>
-    public Task UpdateAsync(string tenant, TenantChange change) => database.WriteAsync("tenant", async transaction =>
+    public Task UpdateAsync(string tenant, TenantChange change) =>
+        database.WriteAsync(NodeTask.Settings, "tenant", async transaction =>
         {
             if (change.IsSuspended == false)
                 PauseTable.Unpark(transaction, IdOf(tenant), deployment: null);

@@ -34,7 +34,7 @@ internal sealed record ProgramRows(ProgramRecord Program, long ProvenSequence, l
 /// Reads whole programs while they run, for an export or a verification. Each program is read consistently, and small
 /// ones share a transaction.
 /// </summary>
-internal sealed class ProgramScanner(SqlDatabase database)
+internal sealed class ProgramScanner(SqlDatabase database, SqlAccount account)
 {
     /// <summary>An expression over a row of <c>iridium_program</c>: the actual size of its data.</summary>
     private static readonly SqlText ActualBytes = SqlText.Join(
@@ -64,6 +64,7 @@ internal sealed class ProgramScanner(SqlDatabase database)
     {
         IReadOnlyList<(long Instance, long Bytes)> found = await database
             .QueryAsync(
+                account,
                 $"SELECT instance, {ActualBytes} AS bytes FROM iridium_program WHERE instance IN {instances}",
                 row => (row.Long("instance"), row.Long("bytes"))
             )
@@ -76,7 +77,7 @@ internal sealed class ProgramScanner(SqlDatabase database)
             long[] batch = instances[start..(start + count)];
             bool readsResults = sizes.GetValueOrDefault(batch[0]) <= MaxBatchBytes;
             Dictionary<long, ProgramRows> programs = await database
-                .ReadAsync(transaction => ReadBatchAsync(transaction, batch, readsResults))
+                .ReadAsync(account, transaction => ReadBatchAsync(transaction, batch, readsResults))
                 .ConfigureAwait(false);
             foreach (long instance in batch.Where(programs.ContainsKey))
                 yield return programs[instance];
@@ -102,7 +103,7 @@ internal sealed class ProgramScanner(SqlDatabase database)
         {
             cancellationToken.ThrowIfCancellationRequested();
             List<(long Sequence, ResultRow Result)> page = await database
-                .ReadAsync(transaction => ReadResultPageAsync(transaction, rows.Program.Instance, after))
+                .ReadAsync(account, transaction => ReadResultPageAsync(transaction, rows.Program.Instance, after))
                 .ConfigureAwait(false);
             if (page.Count == 0)
                 yield break;

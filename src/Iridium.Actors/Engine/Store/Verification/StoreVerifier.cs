@@ -16,7 +16,7 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
     /// <summary>Bounds the report's memory for a badly damaged store.</summary>
     private const int MaxListedFindings = 10_000;
 
-    private readonly ProgramScanner _scanner = new(database);
+    private readonly ProgramScanner _scanner = new(database, NodeTask.Administration);
     private readonly TenantTable _tenants = new(database);
     private readonly BlobTable _blobs = new(database);
     private readonly List<StoreFinding> _findings = [];
@@ -72,6 +72,7 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
 
     private Task<IReadOnlyList<CatalogEntry>> ListProgramsAsync(string tenant, string after) =>
         database.QueryAsync<CatalogEntry>(
+            NodeTask.Administration,
             $"""
             SELECT p.instance, p.name,
                 CASE WHEN o.deleted_by IS NULL THEN 1 ELSE 0 END AS is_visible,
@@ -122,7 +123,7 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
         var damage = new ProgramDamage(rows, corruptResults);
         List<StoreFinding> findings = [.. damage.Findings()];
         if (options.Repair && findings.Exists(finding => finding.IsRepairable))
-            await database.WriteAsync("repair", damage.RepairAsync).ConfigureAwait(false);
+            await database.WriteAsync(NodeTask.Administration, "repair", damage.RepairAsync).ConfigureAwait(false);
         findings.ForEach(Add);
     }
 
@@ -142,7 +143,7 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
                 ReportProgress();
                 if (intact.Contains(hash))
                     continue;
-                if (await _blobs.FindDamageAsync(hash).ConfigureAwait(false) is { } state)
+                if (await _blobs.FindDamageAsync(tenant, hash).ConfigureAwait(false) is { } state)
                     Add(DamagedCode(tenant, code.Name, code.Version, $"{part} {hash.Hex} is {state}"));
                 else
                     intact.Add(hash);
@@ -151,6 +152,7 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
 
         Task<IReadOnlyList<Code>> ReadAfter(Code? last) =>
             database.QueryAsync<Code>(
+                NodeTask.Administration,
                 $"""
                 SELECT name, version, template, image FROM {versions} WHERE (name, version, template)
                     > ({last?.Name ?? ""}, {last?.Version ?? -1}, {last?.Template.Hex ?? ""})
@@ -180,7 +182,7 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
             SELECT tenant FROM (SELECT tenant FROM iridium_origin UNION SELECT tenant FROM iridium_deployment) used
             WHERE NOT EXISTS (SELECT 1 FROM iridium_tenant t WHERE t.id = used.tenant) LIMIT {MaxListedFindings}
             """;
-        foreach (long tenant in await database.QueryAsync<long>(missing).ConfigureAwait(false))
+        foreach (long tenant in await database.QueryAsync<long>(NodeTask.Administration, missing).ConfigureAwait(false))
         {
             string problem =
                 $"The tenant with the id {tenant} has deployments or programs, but no row in iridium_tenant.";
@@ -196,6 +198,7 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
         {
             IReadOnlyList<(long Tenant, long Instance, bool HasOwner)> page = await database
                 .QueryAsync(
+                    NodeTask.Administration,
                     $"""
                     SELECT tenant, instance, CASE WHEN EXISTS (SELECT 1 FROM iridium_program p
                         WHERE p.instance = page.instance)
@@ -220,7 +223,7 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
                         INSERT INTO iridium_tombstone (tenant, instance) VALUES ({tenant}, {instance})
                         ON CONFLICT DO NOTHING
                         """;
-                    await database.ExecuteAsync("repair", bury).ConfigureAwait(false);
+                    await database.ExecuteAsync(NodeTask.Administration, "repair", bury).ConfigureAwait(false);
                 }
                 string problem = $"{table} has rows of the program instance {instance}, which is not in the catalog.";
                 string advice =

@@ -43,13 +43,18 @@ internal sealed class InboxTable(SqlDatabase database)
     public static readonly SqlText MakeDue =
         $"state = 'due', due_at = {Db.Now}, attempts = 0, reason = NULL, revision = revision + 1";
 
-    private readonly Batcher<Reading, Func<InboxPage>> _reads = new(database, database.Lanes, readings =>
-        database.ReadEachAsync("inbox", readings, Read)
+    private readonly Batcher<Reading, Func<InboxPage>> _reads = new(database, database.Lanes, (shared, readings) =>
+        database.ReadEachAsync(shared, "inbox", readings, Read)
     );
 
     // On SQLite, the commits of all tenants would queue behind a transaction for each refusal.
-    private readonly Batcher<Func<SqlTransaction, SqlStatement>, SqlStatement> _writes = new(database, lanes: 1, all =>
-        database.WriteAsync("inbox", write => ValueTask.FromResult(Array.ConvertAll(all, change => change(write))))
+    private readonly Batcher<Func<SqlTransaction, SqlStatement>, SqlStatement> _writes = new(
+        database,
+        lanes: 1,
+        (shared, all) =>
+            database.WriteAsync(shared, "inbox", write =>
+                ValueTask.FromResult(Array.ConvertAll(all, change => change(write)))
+            )
     );
 
     private sealed record Reading(InboxQueue Queue, long From, bool IsLarge);
@@ -244,7 +249,7 @@ internal sealed class InboxTable(SqlDatabase database)
         foreach (SqlText rows in housekeeping ?? [])
             query = $"{query} {Or(DueWork.Housekeeping, rows)}";
         IReadOnlyList<(InboxRange? Range, DueWork Work)> found = await database
-            .QueryAsync(query, row => (ToRange(row), (DueWork)row.Int("work")))
+            .QueryAsync(NodeTask.Polling, query, row => (ToRange(row), (DueWork)row.Int("work")))
             .ConfigureAwait(false);
         InboxRange[] ranges = [.. found.Select(one => one.Range).OfType<InboxRange>()];
         return (ranges, found.Aggregate(DueWork.None, (all, one) => all | one.Work));
@@ -268,7 +273,11 @@ internal sealed class InboxTable(SqlDatabase database)
             WHERE tenant = {TenantTable.IdOf(tenant)} AND state = 'postponed' AND due_at IS NOT NULL
                 AND COALESCE(deployment = {deployment}, TRUE) {Db.SkipLocked}
             """;
-        return database.ExecuteAsync("resume", $"UPDATE iridium_inbox SET {MakeDue} WHERE {Db.Rows(postponed)}");
+        return database.ExecuteAsync(
+            tenant,
+            "resume",
+            $"UPDATE iridium_inbox SET {MakeDue} WHERE {Db.Rows(postponed)}"
+        );
     }
 
     /// <summary>Reads the rows of a range that have been due longest.</summary>
@@ -282,6 +291,7 @@ internal sealed class InboxTable(SqlDatabase database)
         bool withHealth = false
     ) =>
         database.QueryAsync(
+            range.Tenant,
             $"""
             SELECT target, key, position, due_at, number FROM iridium_inbox n {Db.Index("iridium_inbox_range")}
             WHERE tenant = {TenantTable.IdOf(range.Tenant)} AND state = {range.State}

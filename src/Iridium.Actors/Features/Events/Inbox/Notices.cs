@@ -141,7 +141,7 @@ internal sealed class Notices(SqlDatabase database)
             $"AND EXISTS (SELECT 1 FROM iridium_program WHERE instance = {caller} AND {CatalogTable.IsVisible})"
         );
         await database
-            .WriteAsync("watch", transaction =>
+            .WriteAsync(watch.Target.Tenant, "watch", transaction =>
             {
                 if (caller is null)
                     TenantTable.Create(transaction, tenant);
@@ -165,12 +165,13 @@ internal sealed class Notices(SqlDatabase database)
             LIMIT {DeletionPage}
             """;
         SqlText update = $"UPDATE iridium_inbox SET {InboxTable.MakeDue} WHERE {Db.Rows(page)}";
-        return await database.DeleteAsync(update).ConfigureAwait(false) == DeletionPage;
+        return await database.DeleteAsync(job.Description.Tenant, update).ConfigureAwait(false) == DeletionPage;
     }
 
     /// <summary>Reads the watches that will call a program, as far as their arguments fit into a megabyte.</summary>
     public Task<IReadOnlyList<Notice>> ListWatchesAsync(ProgramId target, int limit) =>
         database.QueryAsync(
+            target.Tenant,
             $"""
             SELECT {Columns} FROM iridium_inbox n WHERE n.tenant = {TenantTable.IdOf(target.Tenant)} AND n.key IN (
                 SELECT key FROM (
