@@ -1,9 +1,10 @@
 using System.Diagnostics;
+using Iridium.Runtime.Execution;
 
 namespace Iridium.Runtime.Workers;
 
 /// <summary>
-/// A fixed number of threads that take their work from a <see cref="FairQueue{T}"/>. It is thread-safe.
+/// A fixed number of threads, which tenants share by the time that they have used. It is thread-safe.
 /// </summary>
 /// <param name="handle">Does the work of an item. It must not throw.</param>
 /// <param name="answer">Receives each answer, and whether further work is waiting. It must not throw.</param>
@@ -11,7 +12,7 @@ namespace Iridium.Runtime.Workers;
 internal sealed class WorkQueue<T>(Func<T, Answer> handle, Action<Answer, bool> answer, CancellationToken stopped)
     where T : class
 {
-    private readonly FairQueue<T> _queue = new();
+    private readonly FairQueue<string, T> _queue = new() { MaxDebt = TimeSpan.TicksPerSecond };
     private readonly SemaphoreSlim _workArrived = new(0);
     private readonly Lock _lock = new();
 
@@ -83,7 +84,7 @@ internal sealed class WorkQueue<T>(Func<T, Answer> handle, Action<Answer, bool> 
     /// <returns>False if there is no work. The thread is then counted as sleeping.</returns>
     private bool TryServeNext()
     {
-        FairQueue<T>.Turn turn;
+        FairQueue<string, T>.Turn turn;
         lock (_lock)
         {
             if (_queue.Take() is not { } next)
@@ -98,7 +99,7 @@ internal sealed class WorkQueue<T>(Func<T, Answer> handle, Action<Answer, bool> 
         bool hasMore;
         lock (_lock)
         {
-            _queue.Complete(turn, Stopwatch.GetElapsedTime(began));
+            _queue.Complete(turn.Party, Stopwatch.GetElapsedTime(began).Ticks);
             hasMore = _queue.Count > 0;
         }
         answer(result, hasMore);

@@ -28,8 +28,7 @@ public sealed class CommitQueueTests
             Add("busy");
         PendingCommit quiet = Add("quiet");
 
-        Assert.DoesNotContain(quiet, _queue.Take()!.Commits);
-        Assert.Same(quiet, _queue.Take()!.Commits[0]);
+        Assert.Same(quiet, _queue.Take()!.Commits[1]);
     }
 
     [Fact]

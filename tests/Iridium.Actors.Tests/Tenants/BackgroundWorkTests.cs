@@ -185,7 +185,7 @@ public sealed class BackgroundWorkTests
         }
 
         /// <summary>The permits that wait behind its own.</summary>
-        public int Waiting => _party.Waiting.Count - Own;
+        public int Waiting => _node.WaitingOf(_party) - Own;
 
         private int Own => _permits.Count(permit => permit.Waiter is not null);
 

@@ -2,33 +2,13 @@ using Iridium.Actors.Engine.Workers;
 
 namespace Iridium.Actors.Tests.Workers;
 
-/// <summary>The decisions about what a worker runs next, and about when it is ended.</summary>
+/// <summary>The decisions about when a worker is ended.</summary>
 [Trait("Category", "Core")]
 public sealed class SchedulingTests
 {
     private const long Heap = 256 << 20;
 
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
-
-    [Fact]
-    public void Tenants_get_equal_time_however_much_work_each_has()
-    {
-        var queue = new FairQueue<string>();
-        for (int item = 0; item < 1000; item++)
-        {
-            queue.Add("slow", "");
-            queue.Add("quick", "");
-        }
-
-        List<string> order = [];
-        while (order.Count < 110 && queue.Take() is { } turn)
-        {
-            order.Add(turn.Tenant);
-            queue.Complete(turn, TimeSpan.FromMilliseconds(turn.Tenant == "slow" ? 10 : 1));
-        }
-
-        Assert.Equal(10, order.Count(tenant => tenant == "slow"));
-    }
 
     [Theory]
     [InlineData(1, false, false, "iridium.isolation.deadline", 31)]

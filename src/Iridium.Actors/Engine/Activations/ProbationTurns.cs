@@ -13,7 +13,7 @@ internal sealed class ProbationTurns(TimeProvider time)
     private static readonly TimeSpan MaxTurn = 3 * Quarantine.MaxProbation;
 
     private readonly Lock _lock = new();
-    private readonly OrderedDictionary<string, HashSet<Suspect>> _waiting = [];
+    private readonly FairQueue<string, Suspect> _waiting = new();
     private HashSet<Suspect> _group = [];
     private int _previousSize;
     private ITimer? _limit;
@@ -27,8 +27,7 @@ internal sealed class ProbationTurns(TimeProvider time)
         var suspect = new Suspect(tenant, maxGroup, new TaskCompletionSource<int>());
         lock (_lock)
         {
-            _waiting.TryAdd(tenant, []);
-            _waiting[tenant].Add(suspect);
+            _waiting.Add(tenant, suspect);
             AdmitGroup();
         }
         ended.Register(() => Leave(suspect));
@@ -40,7 +39,7 @@ internal sealed class ProbationTurns(TimeProvider time)
         lock (_lock)
         {
             _group.Remove(suspect);
-            StopWaiting(suspect);
+            _waiting.Remove(suspect.Tenant, suspect);
             AdmitGroup();
         }
     }
@@ -54,41 +53,34 @@ internal sealed class ProbationTurns(TimeProvider time)
         }
     }
 
-    private void StopWaiting(Suspect suspect)
-    {
-        if (_waiting.TryGetValue(suspect.Tenant, out var ofTenant) && ofTenant.Remove(suspect) && ofTenant.Count == 0)
-            _waiting.Remove(suspect.Tenant);
-    }
-
     private void AdmitGroup()
     {
         if (_group.Count > 0)
             return;
         _limit?.Dispose();
-        Suspect[] members = ChooseGroup();
+        Suspect[] members = TakeGroup();
         _previousSize = members.Length;
         if (members.Length == 0)
             return;
         HashSet<Suspect> group = [.. members];
         _group = group;
         _limit = time.CreateTimer(_ => EndTurn(group), null, MaxTurn, Timeout.InfiniteTimeSpan);
-        Array.ForEach(members, StopWaiting);
-        if (_waiting.Remove(members[0].Tenant, out HashSet<Suspect>? others))
-            _waiting.Add(members[0].Tenant, others);
         foreach (Suspect member in members)
             member.Turn.SetResult(members.Length);
     }
 
-    private Suspect[] ChooseGroup()
+    private Suspect[] TakeGroup()
     {
-        Suspect[] waiting =
-        [
-            .. from ofTenant in _waiting.Values from ranked in ofTenant.Index() orderby ranked.Index select ranked.Item,
-        ];
-        if (waiting.Length == 0)
+        int half = (_waiting.Count + 1) / 2;
+        if (_waiting.TakeBatch(1) is not [var first])
             return [];
         // When one half has passed, the other half is not divided again.
-        int size = Math.Min(waiting[0].MaxGroup, Math.Max((waiting.Length + 1) / 2, _previousSize));
-        return [.. waiting.Where(suspect => suspect.MaxGroup >= size).Take(size)];
+        int size = Math.Min(first.MaxGroup, Math.Max(half, _previousSize));
+        Suspect[] others =
+        [
+            .. _waiting.Waiting.Select(turn => turn.Item).Where(suspect => suspect.MaxGroup >= size).Take(size - 1),
+        ];
+        Array.ForEach(others, suspect => _waiting.Remove(suspect.Tenant, suspect));
+        return [first, .. others];
     }
 }

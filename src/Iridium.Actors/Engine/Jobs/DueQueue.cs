@@ -28,16 +28,15 @@ internal sealed class DueQueue
     /// <summary>Bounds the concurrent queries on the store when many tenants have a backlog.</summary>
     private const int MaxReads = 4;
 
-    private readonly Dictionary<string, TenantQueue> _queues = [];
-    private readonly Queue<TenantQueue> _wakeTurns = [];
-    private readonly Queue<TenantQueue> _readTurns = [];
+    private readonly FairQueue<string, DueProgram> _due = new();
+
+    /// <summary>The next page of each pass. A tenant has at most one, which waits or is being read.</summary>
+    private readonly FairQueue<string, Read> _reads = new();
 
     /// <summary>The programs that are queued, being woken or deferred.</summary>
     private readonly HashSet<long> _known = [];
 
     private readonly Queue<(long Instance, long Until)> _deferred = [];
-    private int _waking;
-    private int _reads;
 
     /// <summary>
     /// A page of one tenant's due programs that the caller must read, and pass to <see cref="AddPage"/>.
@@ -49,68 +48,37 @@ internal sealed class DueQueue
     {
         while (_deferred.TryPeek(out (long Instance, long Until) oldest) && oldest.Until <= now)
             _known.Remove(_deferred.Dequeue().Instance);
-        foreach (DueProgram program in programs.Where(program => !_known.Contains(program.Instance)))
+        foreach (DueProgram program in programs)
         {
-            TenantQueue queue = QueueOf(program.Id.Tenant);
-            if (queue.Due.Count >= 2 * Page)
-                continue;
-            _known.Add(program.Instance);
-            queue.Due.Enqueue(program);
-            Advance(queue);
+            if (_due.WaitingOf(program.Id.Tenant) < 2 * Page && _known.Add(program.Instance))
+                _due.Add(program.Id.Tenant, program);
         }
     }
 
     /// <summary>Starts a pass over each tenant's due programs, unless one is under way.</summary>
     public void StartPasses(IEnumerable<string> tenants)
     {
-        foreach (TenantQueue queue in tenants.Select(QueueOf))
-        {
-            queue.IsInPass = true;
-            Advance(queue);
-        }
+        foreach (string tenant in tenants.Where(tenant => _reads.WaitingOf(tenant) + _reads.InFlightOf(tenant) == 0))
+            _reads.Add(tenant, new Read(tenant, After: null));
     }
 
-    public Read? TakeRead()
-    {
-        if (_reads >= MaxReads || !_readTurns.TryDequeue(out TenantQueue? queue))
-            return null;
-        _reads++;
-        return new Read(queue.Tenant, queue.Cursor);
-    }
+    public Read? TakeRead() =>
+        _reads.InFlight < MaxReads ? _reads.Take((tenant, _) => _due.WaitingOf(tenant) < MaxWaking)?.Item : null;
 
     /// <param name="page">Empty if the read has failed.</param>
     public void AddPage(Read read, IReadOnlyList<DueProgram> page, long now)
     {
         Add(page, now);
-        TenantQueue queue = _queues[read.Tenant];
-        _reads--;
-        queue.HasReadTurn = false;
-        queue.IsInPass = page.Count == Page;
-        queue.Cursor = queue.IsInPass ? page[^1] : null;
-        Advance(queue);
+        if (page.Count == Page)
+            _reads.Add(read.Tenant, read with { After = page[^1] });
+        _reads.Complete(read.Tenant);
     }
 
     /// <summary>Returns a program to wake now. The caller must report the outcome to <see cref="Woken"/>.</summary>
-    public DueProgram? TakeProgram()
-    {
-        for (int waiting = _wakeTurns.Count; waiting > 0; waiting--)
-        {
-            TenantQueue queue = _wakeTurns.Dequeue();
-            int limit = queue.Waking < ReservedPerTenant ? 4 * MaxWaking : MaxWaking;
-            if (_waking >= limit)
-            {
-                _wakeTurns.Enqueue(queue);
-                continue;
-            }
-            _waking++;
-            queue.Waking++;
-            queue.HasWakeTurn = false;
-            DueProgram program = queue.Due.Dequeue();
-            Advance(queue);
-            return program;
-        }
-        return null;
-    }
+    public DueProgram? TakeProgram() =>
+        _due.Take(
+            (tenant, _) => _due.InFlight < (_due.InFlightOf(tenant) < ReservedPerTenant ? 4 : 1) * MaxWaking
+        )?.Item;
 
     public void Woken(DueProgram program, bool isActive, long now)
     {
@@ -118,53 +86,6 @@ internal sealed class DueQueue
             _known.Remove(program.Instance);
         else
             _deferred.Enqueue((program.Instance, now + DeferMilliseconds));
-        TenantQueue queue = _queues[program.Id.Tenant];
-        _waking--;
-        queue.Waking--;
-        Advance(queue);
-    }
-
-    private TenantQueue QueueOf(string tenant)
-    {
-        if (_queues.TryGetValue(tenant, out TenantQueue? queue))
-            return queue;
-        queue = new TenantQueue(tenant);
-        _queues.Add(tenant, queue);
-        return queue;
-    }
-
-    /// <summary>Schedules a tenant's next read or activation, or removes its queue if it has no work.</summary>
-    private void Advance(TenantQueue queue)
-    {
-        if (queue.Due.Count > 0 && !queue.HasWakeTurn)
-        {
-            queue.HasWakeTurn = true;
-            _wakeTurns.Enqueue(queue);
-        }
-        if (queue.IsInPass && queue.Due.Count < MaxWaking && !queue.HasReadTurn)
-        {
-            queue.HasReadTurn = true;
-            _readTurns.Enqueue(queue);
-        }
-        if (queue is { Due.Count: 0, Waking: 0, IsInPass: false })
-            _queues.Remove(queue.Tenant);
-    }
-
-    private sealed class TenantQueue(string tenant)
-    {
-        public string Tenant => tenant;
-
-        public Queue<DueProgram> Due { get; } = [];
-
-        public int Waking { get; set; }
-
-        public bool IsInPass { get; set; }
-
-        public DueProgram? Cursor { get; set; }
-
-        public bool HasWakeTurn { get; set; }
-
-        /// <summary>Whether it waits for a read, or one is in flight.</summary>
-        public bool HasReadTurn { get; set; }
+        _due.Complete(program.Id.Tenant);
     }
 }

@@ -38,27 +38,20 @@ internal sealed class JobQueue
     private static readonly TimeSpan MaxRetry = TimeSpan.FromSeconds(4);
 
     private readonly Dictionary<long, Entry> _jobs = [];
-    private readonly Dictionary<(string Tenant, bool IsDeletion), Share> _tenants = [];
-    private long _turns;
+    private readonly FairQueue<(string Tenant, bool IsDeletion), Entry> _due = new(MaxStepsPerTenant);
 
     /// <param name="MaxPrograms">The most programs that the step may act on.</param>
     /// <param name="Failures">How many steps of the job have failed in a row.</param>
     public readonly record struct Step(long Job, int MaxPrograms, int Failures);
 
-    private sealed class Share
-    {
-        public int Steps { get; set; }
-
-        public long Turn { get; set; }
-    }
-
-    private sealed class Entry(JobRecord job, Share share)
+    private sealed class Entry(JobRecord job)
     {
         public JobRecord Job { get; set; } = job;
 
-        public Share Share => share;
+        public (string Tenant, bool IsDeletion) Party => (Job.Description.Tenant, Job.IsDeletion);
 
-        public long Turn { get; set; }
+        /// <summary>Whether it waits for its turn, or has a step in flight.</summary>
+        public bool IsDue { get; set; }
 
         public TimeSpan DueAt { get; set; }
 
@@ -69,7 +62,17 @@ internal sealed class JobQueue
     }
 
     /// <summary>When <see cref="Take"/> can next return a step; null if a step must end or a job start first.</summary>
-    public TimeSpan? NextDue => Startable().Min(one => (TimeSpan?)one.At);
+    public TimeSpan? NextDue
+    {
+        get
+        {
+            (bool hasRoomForDeletion, TimeSpan roomAt) = FindRoom();
+            return _jobs
+                .Values.Where(entry => entry.StartedAt is null && _due.InFlightOf(entry.Party) < MaxStepsPerTenant)
+                .Where(entry => hasRoomForDeletion || !entry.Job.IsDeletion)
+                .Min(entry => (TimeSpan?)(entry.Job.IsDeletion || entry.DueAt > roomAt ? entry.DueAt : roomAt));
+        }
+    }
 
     /// <summary>
     /// Replaces the jobs that this node runs. A job with a step in flight stays until that has ended.
@@ -83,28 +86,26 @@ internal sealed class JobQueue
             if (_jobs.TryGetValue(job.Id, out Entry? known))
                 known.Job = job;
             else
-                _jobs.Add(job.Id, new Entry(job, ShareOf(KeyOf(job))));
+                _jobs.Add(job.Id, new Entry(job));
         }
         foreach (Entry gone in _jobs.Values.Where(entry => entry.StartedAt is null && !ids.Contains(entry.Job.Id)))
+        {
             _jobs.Remove(gone.Job.Id);
-        HashSet<(string, bool)> tenants = [.. _jobs.Values.Select(entry => KeyOf(entry.Job))];
-        foreach ((string, bool) tenant in _tenants.Keys.Where(tenant => !tenants.Contains(tenant)))
-            _tenants.Remove(tenant);
+            _due.Remove(gone.Party, gone);
+        }
     }
 
     /// <summary>Returns a step to start now, if there is one. The caller must report how it ends.</summary>
     public Step? Take(TimeSpan now)
     {
-        Entry? next = Startable()
-            .Where(one => one.At <= now)
-            .Select(one => one.Entry)
-            .MinBy(entry => (entry.Share.Turn, entry.Turn, entry.Job.Id));
-        if (next is null)
+        foreach (Entry entry in _jobs.Values.Where(one => !one.IsDue && one.DueAt <= now).OrderBy(one => one.Job.Id))
+        {
+            entry.IsDue = true;
+            _due.Add(entry.Party, entry);
+        }
+        (bool hasRoomForDeletion, TimeSpan roomAt) = FindRoom();
+        if (_due.Take((party, _) => party.IsDeletion ? hasRoomForDeletion : roomAt <= now)?.Item is not { } next)
             return null;
-        _turns++;
-        next.Share.Steps++;
-        next.Share.Turn = _turns;
-        next.Turn = _turns;
         next.StartedAt = now;
         int programs = next.Job.Description.Rate / StepsPerSecond ?? MaxProgramsPerStep;
         return new Step(next.Job.Id, Math.Clamp(programs, 1, MaxProgramsPerStep), next.Failures);
@@ -139,40 +140,20 @@ internal sealed class JobQueue
         _jobs.Remove(job);
     }
 
-    private static (string, bool) KeyOf(JobRecord job) => (job.Description.Tenant, job.IsDeletion);
-
-    /// <summary>Returns the jobs that only time keeps from their next step, each with that time.</summary>
-    private IEnumerable<(Entry Entry, TimeSpan At)> Startable()
+    /// <summary>Returns whether a deletion can take a step, and from when another job can.</summary>
+    private (bool HasRoomForDeletion, TimeSpan RoomAt) FindRoom()
     {
         ILookup<bool, TimeSpan> startsByIsDeletion = _jobs
             .Values.Where(entry => entry.StartedAt is not null)
             .ToLookup(entry => entry.Job.IsDeletion, entry => entry.StartedAt!.Value);
-        bool hasRoomForDeletion = startsByIsDeletion[true].Count() < MaxSteps;
         TimeSpan[] latest = [.. startsByIsDeletion[false].OrderDescending().Take(MaxSteps)];
         TimeSpan roomAt = latest.Length < MaxSteps ? TimeSpan.MinValue : latest[^1] + LongStep;
-        foreach (Entry entry in _jobs.Values.Where(one => one is { StartedAt: null, Share.Steps: < MaxStepsPerTenant }))
-        {
-            if (!entry.Job.IsDeletion)
-                yield return (entry, entry.DueAt > roomAt ? entry.DueAt : roomAt);
-            else if (hasRoomForDeletion)
-                yield return (entry, entry.DueAt);
-        }
+        return (startsByIsDeletion[true].Count() < MaxSteps, roomAt);
     }
 
-    private Share ShareOf((string, bool) tenant)
+    private void Release(Entry entry)
     {
-        if (!_tenants.TryGetValue(tenant, out Share? share))
-        {
-            // A tenant joins at the back, so that starting short jobs one after another gains it nothing.
-            share = new Share { Turn = _turns };
-            _tenants.Add(tenant, share);
-        }
-        return share;
-    }
-
-    private static void Release(Entry entry)
-    {
-        entry.StartedAt = null;
-        entry.Share.Steps--;
+        (entry.StartedAt, entry.IsDue) = (null, false);
+        _due.Complete(entry.Party);
     }
 }

@@ -23,23 +23,21 @@ internal sealed class Batcher<TItem, TResult>(
     private const int MaxBatch = 256;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, Queue<Pending>> _waiting = [];
-
-    /// <summary>The keys of <see cref="_waiting"/>, in the order in which they are served.</summary>
-    private readonly Queue<string> _turns = [];
+    private readonly FairQueue<string, Pending> _waiting = new();
     private int _busyLanes;
+
+    /// <summary>Returns what an item writes. Null if all are small.</summary>
+    public Func<TItem, long>? BytesOf { get; init; }
+
+    /// <summary>The most that a transaction of several items costs; see <see cref="FairQueue.CostOf"/>.</summary>
+    public long MaxCost { get; init; } = CommitQueue.MaxBatchBytes;
 
     public Task<TResult> RunAsync(string tenant, TItem item)
     {
         var pending = new Pending(tenant, item);
         lock (_gate)
         {
-            if (!_waiting.TryGetValue(tenant, out Queue<Pending>? queue))
-            {
-                _waiting[tenant] = queue = [];
-                _turns.Enqueue(tenant);
-            }
-            queue.Enqueue(pending);
+            _waiting.Add(tenant, pending, FairQueue.CostOf(rows: 1, BytesOf?.Invoke(item) ?? 0));
             if (_busyLanes == lanes)
                 return pending.Task;
             _busyLanes++;
@@ -60,18 +58,8 @@ internal sealed class Batcher<TItem, TResult>(
     {
         lock (_gate)
         {
-            List<Pending> batch = [];
-            while (batch.Count < MaxBatch && _turns.TryDequeue(out string? tenant))
-            {
-                Queue<Pending> queue = _waiting[tenant];
-                batch.Add(queue.Dequeue());
-                if (queue.Count > 0)
-                    _turns.Enqueue(tenant);
-                else
-                    _waiting.Remove(tenant);
-            }
-            if (batch.Count > 0)
-                return [.. batch];
+            if (_waiting.Count > 0)
+                return [.. _waiting.TakeBatch(MaxBatch, MaxCost)];
             _busyLanes--;
             return null;
         }

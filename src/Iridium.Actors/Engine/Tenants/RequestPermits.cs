@@ -38,12 +38,15 @@ internal sealed class RequestPermits(TimeProvider time, int cores)
 
     /// <summary>The permits that are held, the oldest first.</summary>
     private readonly LinkedList<Permit> _started = [];
-    private readonly List<Party> _waitingParties = [];
+    private readonly FairQueue<Party, Permit> _waiting = new();
     private int _load;
     private int _busyParties;
     private bool _isExpiring;
     private Party? _latest;
     private long _sharedUntil = long.MinValue;
+
+    private int Capacity =>
+        cores * CapacityPerCore * (time.GetTimestamp() < Volatile.Read(ref _sharedUntil) ? 1 : LoneFactor);
 
     /// <summary>Notes that a party uses the node, so that the others keep its queues short for a while.</summary>
     public void NotePresence(Party party)
@@ -59,19 +62,20 @@ internal sealed class RequestPermits(TimeProvider time, int cores)
         Party party = permit.Party;
         lock (_lock)
         {
-            if (permit.Node.List is not null)
+            if (permit.Node.List is not null || permit.Waiter is not null)
                 return permit.Waiter?.Task ?? Task.CompletedTask;
             long now = time.GetTimestamp();
             Expire(now);
-            if (party.Waiting.Count == 0 && TryStart(permit, now))
+            if (_waiting.WaitingOf(party) == 0 && (HasShare(permit) || HasSpare(permit)))
+            {
+                Start(permit, now);
                 return Task.CompletedTask;
-            if (party.Waiting.Count == 0)
-                _waitingParties.Add(party);
+            }
             // A request that has begun holds data, such as a page of output. It goes first, or all would hold theirs.
             if (permit.Weight > 0)
-                party.Waiting.AddFirst(permit.Node);
+                _waiting.AddFirst(party, permit, permit.NextWeight);
             else
-                party.Waiting.AddLast(permit.Node);
+                _waiting.Add(party, permit, permit.NextWeight);
             permit.Waiter = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             if (!_isExpiring)
                 _ = ExpireWhileAnyWaitsAsync();
@@ -86,50 +90,54 @@ internal sealed class RequestPermits(TimeProvider time, int cores)
         {
             if (permit.Node.List == _started)
                 Remove(permit);
-            else if (permit.Node.List is not null)
+            else if (permit.Waiter is not null && _waiting.Remove(permit.Party, permit))
                 StopWaiting(permit);
             StartWaiting();
         }
     }
 
-    /// <param name="permit">It has not started, or is its party's first that waits.</param>
-    private bool TryStart(Permit permit, long now)
+    /// <summary>Returns how many permits of a party wait.</summary>
+    public int WaitingOf(Party party)
     {
-        Party party = permit.Party;
-        int weight = permit.Meter is null ? 1 : party.Weight;
-        int capacity = cores * CapacityPerCore * (now < Volatile.Read(ref _sharedUntil) ? 1 : LoneFactor);
-        if (party.Load > 0 && _load + weight > capacity && party.Load + weight > capacity / _busyParties)
-            return false;
-        if (permit.Waiter is not null)
-            StopWaiting(permit);
-        permit.Weight = weight;
-        permit.StartedAt = now;
+        lock (_lock)
+            return _waiting.WaitingOf(party);
+    }
+
+    private static void StopWaiting(Permit permit)
+    {
+        permit.Waiter!.SetResult();
+        permit.Waiter = null;
+    }
+
+    private bool HasShare(Permit permit) =>
+        permit.Party.Load == 0 || permit.Party.Load + permit.NextWeight <= Capacity / _busyParties;
+
+    private bool HasSpare(Permit permit) => _load + permit.NextWeight <= Capacity;
+
+    private void Start(Permit permit, long now)
+    {
+        (permit.Weight, permit.StartedAt) = (permit.NextWeight, now);
         _started.AddLast(permit.Node);
-        _busyParties += party.Load == 0 ? 1 : 0;
-        party.Load += weight;
-        _load += weight;
-        return true;
+        _busyParties += permit.Party.Load == 0 ? 1 : 0;
+        permit.Party.Load += permit.Weight;
+        _load += permit.Weight;
     }
 
     private void StartWaiting()
     {
-        for (int index = _waitingParties.Count - 1; index >= 0; index--)
+        while (_waiting.Count > 0 && (_waiting.Take(IsOwed) ?? _waiting.Take((_, next) => HasSpare(next))) is { } turn)
         {
-            Party party = _waitingParties[index];
+            _waiting.Complete(turn.Party);
+            Start(turn.Item, time.GetTimestamp());
+            StopWaiting(turn.Item);
+        }
+
+        bool IsOwed(Party party, Permit permit)
+        {
             // A party whose requests all wait sends no new one, and would leave another looking as if it were alone.
             NotePresence(party);
-            while (party.Waiting.First is { } first && TryStart(first.Value, time.GetTimestamp()))
-                continue;
+            return HasShare(permit);
         }
-    }
-
-    private void StopWaiting(Permit permit)
-    {
-        permit.Party.Waiting.Remove(permit.Node);
-        if (permit.Party.Waiting.Count == 0)
-            _waitingParties.Remove(permit.Party);
-        permit.Waiter!.SetResult();
-        permit.Waiter = null;
     }
 
     private void Remove(Permit permit)
@@ -168,7 +176,7 @@ internal sealed class RequestPermits(TimeProvider time, int cores)
             {
                 Expire(time.GetTimestamp());
                 StartWaiting();
-                _isExpiring = _waitingParties.Count > 0;
+                _isExpiring = _waiting.Count > 0;
                 continues = _isExpiring;
             }
         }
@@ -185,8 +193,6 @@ internal sealed class RequestPermits(TimeProvider time, int cores)
 
         /// <summary>The party that it works for, and so is alone with; otherwise null.</summary>
         public Party? Principal { get; init; }
-
-        internal LinkedList<Permit> Waiting { get; } = [];
 
         /// <summary>The weight of its permits that are held.</summary>
         internal int Load { get; set; }
@@ -217,13 +223,15 @@ internal sealed class RequestPermits(TimeProvider time, int cores)
 
         internal RequestMeter? Meter { get; }
 
-        /// <summary>Its place among the held permits, or among the waiting ones of its party.</summary>
+        /// <summary>Its place among the held permits.</summary>
         internal LinkedListNode<Permit> Node { get; }
 
         internal TaskCompletionSource? Waiter { get; set; }
 
         /// <summary>0 until it has started for the first time.</summary>
         internal int Weight { get; set; }
+
+        internal int NextWeight => Meter is null ? 1 : Party.Weight;
 
         internal long StartedAt { get; set; }
     }

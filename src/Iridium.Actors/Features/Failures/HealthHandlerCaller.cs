@@ -21,16 +21,12 @@ internal sealed class HealthHandlerCaller(
     /// An outage fails the deployments of all tenants at once. Their handlers must not use up the application's
     /// database connections, of which Npgsql and SqlClient pool 100.
     /// </summary>
-    private readonly SemaphoreSlim _permits = new(16);
-
-    /// <summary>A tenant with hundreds of failing deployments must not fill the queue for those permits.</summary>
-    private readonly KeyedSemaphore _ofTenant = new(2);
+    private readonly FairSemaphore<string> _permits = new(16, permitsOfParty: 2);
 
     /// <returns>What a program would answer to a notice.</returns>
     public async Task<IResponse> CallAsync(InboxRow row)
     {
-        using KeyedSemaphore.Permit own = await _ofTenant.TakeAsync(row.Target.Tenant).ConfigureAwait(false);
-        using var permit = await SemaphorePermit.TakeAsync(_permits, CancellationToken.None).ConfigureAwait(false);
+        using var permit = await _permits.TakeAsync(row.Target.Tenant).ConfigureAwait(false);
         using var patience = new CancellationTokenSource(timeout, time);
         CancellationToken token = patience.Token;
         try

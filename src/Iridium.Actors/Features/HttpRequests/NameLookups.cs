@@ -18,11 +18,11 @@ internal sealed class NameLookups(Func<string, IPAddress[]> resolve)
     public const int MaxShared = 128;
 
     private readonly SemaphoreSlim _shared = new(MaxShared);
-    private readonly KeyedSemaphore _reserved = new(1);
-    private readonly KeyedSemaphore _ofTenant = new(MaxPerTenant);
+    private readonly FairSemaphore<string> _reserved = new(permitsOfParty: 1);
+    private readonly FairSemaphore<string> _ofTenant = new(permitsOfParty: MaxPerTenant);
 
     /// <summary>Many requests to one slow name must leave room for the tenant's other names.</summary>
-    private readonly KeyedSemaphore _ofName = new(MaxPerTenant / 2);
+    private readonly FairSemaphore<string> _ofName = new(permitsOfParty: MaxPerTenant / 2);
 
     /// <param name="tenant">Empty for a name in the node's own settings.</param>
     /// <returns>No address if the host is not found.</returns>

@@ -23,7 +23,9 @@ internal sealed class RateLimitQueue(
 
     private readonly RateGate _gate = new(host.IsClockStill, spentAt);
     private readonly Dictionary<string, TenantShare> _tenants = [];
-    private long _served;
+
+    /// <summary>Has each tenant once. Its calls are not items, because most of them wait in the store.</summary>
+    private readonly FairQueue<string, TenantShare> _turns = new();
 
     /// <inheritdoc cref="AskPermit.Declared"/>
     public RateLimit? Declared { get; set; }
@@ -48,6 +50,8 @@ internal sealed class RateLimitQueue(
         };
 
     private RateLimit? Rule => host.Rules.Find(name) ?? Declared;
+
+    private IEnumerable<TenantShare> InTurn => _turns.Waiting.Select(turn => turn.Item);
 
     public void Ask(Call call, AskPermit ask)
     {
@@ -140,7 +144,10 @@ internal sealed class RateLimitQueue(
                 ContinueAt = due;
             TimeSpan mattersUntil = Latest(share.Gate.BatchEnd, share.Gate.PausedUntil);
             if (share is { Places: 0, HasBacklog: false, Gate.Running: 0 } && mattersUntil <= now)
+            {
                 _tenants.Remove(share.Tenant);
+                _turns.Remove(share.Tenant, share);
+            }
         }
     }
 
@@ -156,20 +163,19 @@ internal sealed class RateLimitQueue(
             TimeSpan start = Latest(earliest, now - CatchUp);
             _gate.Start(start);
             share.Gate.Start(start);
-            share.LastServed = ++_served;
+            UseTurn(share);
             call.IsRunning = true;
             decide(call, true);
         }
     }
 
     /// <summary>
-    /// Returns the tenant in the queue that was served longest ago. One whose woken call is still on its way keeps a
+    /// Returns the tenant in the queue whose turn it is. One whose woken call is still on its way keeps a
     /// slot, or tenants that wake faster would take every slot that becomes free.
     /// </summary>
     private TenantShare? FindNext(TimeSpan now) =>
-        _tenants
-            .Values.Where(share => share.Places > 0 && share.Gate.IsOpen(now))
-            .OrderBy(share => share.LastServed)
+        InTurn
+            .Where(share => share.Places > 0 && share.Gate.IsOpen(now))
             .Take(_gate.FreeSlots)
             .FirstOrDefault(share => share.Queued.Count > 0);
 
@@ -180,12 +186,12 @@ internal sealed class RateLimitQueue(
         bool hasEntered = false;
         Dictionary<TenantShare, int> toWake = [];
         while (
-            _tenants
-                .Values.Where(share =>
+            InTurn
+                .Where(share =>
                     share.Transient.Count > 0 || (share.HasStored && (share.Waking == 0 || toWake.ContainsKey(share)))
                 )
                 .Where(FindPlaces())
-                .MinBy(share => (share.Places, share.LastServed))
+                .MinBy(share => share.Places)
                 is { } next
         )
         {
@@ -237,15 +243,23 @@ internal sealed class RateLimitQueue(
         while (share.Expected.TryPeek(out long expiresAt) && expiresAt <= host.Milliseconds)
         {
             share.Expected.Dequeue();
-            share.LastServed = ++_served;
+            UseTurn(share);
         }
+    }
+
+    private void UseTurn(TenantShare share)
+    {
+        _turns.Add(share.Tenant, share);
+        _turns.Take((_, next) => next == share);
+        _turns.Complete(share.Tenant);
     }
 
     private TenantShare ShareOf(string tenant)
     {
         if (_tenants.TryGetValue(tenant, out TenantShare? share))
             return share;
-        share = new TenantShare(tenant, new RateGate(host.IsClockStill, spentAt)) { LastServed = _served };
+        share = new TenantShare(tenant, new RateGate(host.IsClockStill, spentAt));
+        _turns.Add(tenant, share);
         _tenants.Add(tenant, share);
         Configure(share);
         return share;
@@ -281,9 +295,6 @@ internal sealed class RateLimitQueue(
         public string Tenant => tenant;
 
         public RateGate Gate => gate;
-
-        /// <summary>Orders the tenants by when they were last served.</summary>
-        public long LastServed { get; set; }
 
         public List<Call> Queued { get; } = [];
 

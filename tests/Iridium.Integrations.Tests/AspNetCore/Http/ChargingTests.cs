@@ -249,7 +249,7 @@ public sealed class ChargingTests
         }
 
         /// <summary>The requests that wait, apart from its own last one.</summary>
-        public int Waiting => _node.RequestsOf("default").Party.Waiting.Count - 1;
+        public int Waiting => _node.Requests.Permits.WaitingOf(_node.RequestsOf("default").Party) - 1;
 
         public void Dispose() => _permits.ForEach(_node.Requests.Permits.End);
     }

@@ -1,0 +1,63 @@
+namespace Iridium.Actors;
+
+/// <summary>A semaphore for which parties wait in a <see cref="FairQueue{TParty, T}"/>. It is thread-safe.</summary>
+/// <param name="permits">How many can have a permit at once.</param>
+/// <param name="permitsOfParty">How many of those can be of one party.</param>
+internal sealed class FairSemaphore<TParty>(int permits = int.MaxValue, int permitsOfParty = int.MaxValue)
+    where TParty : notnull
+{
+    private readonly Lock _lock = new();
+    private readonly FairQueue<TParty, TaskCompletionSource> _queue = new(permitsOfParty);
+
+    /// <summary>Waits for a permit, which costs as much as a row. The caller must dispose it once.</summary>
+    public async ValueTask<Permit> TakeAsync(TParty party, CancellationToken cancellationToken = default)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        var waiter = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (_lock)
+        {
+            _queue.Add(party, waiter, FairQueue.CostOf(rows: 1, bytes: 0));
+            Grant();
+        }
+        if (!waiter.Task.IsCompleted)
+        {
+            using (cancellationToken.Register(() => Cancel(party, waiter, cancellationToken)))
+                await waiter.Task.ConfigureAwait(false);
+        }
+        return new Permit(this, party);
+    }
+
+    private void Cancel(TParty party, TaskCompletionSource waiter, CancellationToken cancellationToken)
+    {
+        lock (_lock)
+        {
+            if (_queue.Remove(party, waiter))
+                waiter.SetCanceled(cancellationToken);
+        }
+    }
+
+    private void Grant()
+    {
+        while (_queue.InFlight < permits && _queue.Take() is { } turn)
+            turn.Item.SetResult();
+    }
+
+    public readonly struct Permit(FairSemaphore<TParty> owner, TParty party) : IDisposable
+    {
+        /// <summary>Adds to what its party pays for it; see <see cref="FairQueue.CostOf"/>.</summary>
+        public void Charge(long cost)
+        {
+            lock (owner._lock)
+                owner._queue.Charge(party, cost);
+        }
+
+        public void Dispose()
+        {
+            lock (owner._lock)
+            {
+                owner._queue.Complete(party);
+                owner.Grant();
+            }
+        }
+    }
+}
