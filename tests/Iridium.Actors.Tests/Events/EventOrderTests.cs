@@ -35,6 +35,64 @@ public sealed class EventOrderTests : EventTest
     }
 
     [Fact]
+    public async Task A_deploy_rewrites_no_event_before_its_turn()
+    {
+        await StartNodeAsync();
+        await DeployAsync("app", $"{Sync}\n{HandlerOf("copy", Serial)}");
+        await PublishAsync("sync", "bad", "a");
+        await NotesAsync("begin bad");
+        foreach (int number in Enumerable.Range(0, 10))
+            await PublishAsync("go", number, "a");
+        long last = Database.Scalar("SELECT MAX(number) FROM iridium_inbox");
+
+        await ForceAsync($"{Sync}\n{HandlerOf("mirror", Serial)}");
+        await PublishAsync("go", "other", "b");
+
+        await NotesAsync("mirror other");
+        Assert.Equal(10, Database.Count($"iridium_inbox WHERE function = 'copy' AND number <= {last}"));
+        await Client.GetProgram("app", "a").DismissFailuresAsync();
+        await NotesAsync([.. Enumerable.Range(0, 10).Select(number => $"mirror {number}")]);
+    }
+
+    [Fact]
+    public async Task An_event_waits_for_an_earlier_one_whose_plain_handler_has_become_serial()
+    {
+        await StartNodeAsync();
+        await ForceAsync($"1 // 0\n{HandlerOf("got", "")}");
+        await PublishAsync("go", 1, "a");
+        await ReasonAsync("ZeroDivisionError");
+        // No deploy wakes a row in this state.
+        Database.Execute($"UPDATE iridium_inbox SET state = 'due', due_at = {Never}, revision = revision + 1");
+        await ForceAsync(HandlerOf("got", Serial));
+
+        await PublishAsync("go", 2, "a");
+        await PublishAsync("go", 3, "b");
+
+        await ReasonAsync("has yet to get the deployed handlers");
+        await NotesAsync("got 3");
+        await Host.Services.Session.Store!.Database.ExecuteAsync(
+            Client.Tenant,
+            "test",
+            $"UPDATE iridium_inbox SET {InboxTable.MakeDue}"
+        );
+        await NotesAsync("got 1", "got 2");
+    }
+
+    [Fact]
+    public async Task A_failed_run_is_redelivered_under_its_new_name_while_its_event_waits_under_an_old_one()
+    {
+        await StartNodeAsync();
+        await DeployAsync("app", $"@on('go'{Serial})\ndef first(event): 1 // 0\n{HandlerOf("second", Serial)}");
+        await PublishAsync("go", 1, "a");
+        await ReasonAsync("first() has failed");
+        await ForceAsync(HandlerOf("one", Serial) + HandlerOf("two", Serial));
+
+        await StartAnewAsync();
+
+        await NotesAsync("one 1", "two 1");
+    }
+
+    [Fact]
     public async Task A_renamed_handler_does_not_get_an_event_again_that_still_waits_for_another()
     {
         await StartNodeAsync();

@@ -30,7 +30,7 @@ public sealed class InboxMachineTests : IInboxHost
     }
 
     [Fact]
-    public void After_a_deploy_nothing_is_sent_before_all_rows_are_routed_and_read_from_the_start()
+    public void After_a_deploy_a_queue_is_read_from_its_start()
     {
         Open(PageOf(1, 7));
         _machine.OnAnswer(Ticket, new Accepted());
@@ -38,11 +38,16 @@ public sealed class InboxMachineTests : IInboxHost
         _effects.Clear();
 
         _machine.OnRead(Ticket, PageOf(2, 9));
-        _machine.Nudge(new InboxQueue(new ProgramId("acme", "app/b")));
-        Expect("Reroute");
-        _machine.OnWritten(Ticket, _change!, isApplied: true);
 
-        Expect("read app/b from 0", "read app/a from 0");
+        Expect("read app/a from 0");
+    }
+
+    [Fact]
+    public void The_first_published_event_of_a_deployment_needs_no_read()
+    {
+        _machine.OnPublished(PageOf(1, 7));
+
+        Expect("send 7");
     }
 
     [Fact]
@@ -148,8 +153,6 @@ public sealed class InboxMachineTests : IInboxHost
     private void Open(InboxPage page)
     {
         _machine.Nudge(Ticket);
-        _machine.OnRead(Ticket, page);
-        _machine.OnWritten(Ticket, _change!, isApplied: true);
         _effects.Clear();
         _machine.OnRead(Ticket, page);
     }

@@ -7,9 +7,9 @@ namespace Iridium.Actors.Tests.Events;
 public sealed class InboxPolicyTests
 {
     [Theory]
-    [InlineData("issued", "chase")]
-    [InlineData("paid", "")]
-    public void An_event_only_waits_for_its_turn_if_its_handler_no_longer_subscribes_to_it(string type, string expected)
+    [InlineData(true, "chase")]
+    [InlineData(false, "")]
+    public void An_event_only_asks_for_its_turn_if_a_deploy_has_changed_the_handlers(bool isCurrent, string expected)
     {
         var waiting = new StoredEvent
         {
@@ -18,12 +18,13 @@ public sealed class InboxPolicyTests
             Subject = "7",
             Id = "1",
         };
-        var subscriber = new Subscriber("app", Version: 2, [new Handler(type, "chase", HandlerKind.Serial)]);
+        var subscriber = new Subscriber("app", Version: 2, [new Handler("issued", "chase", HandlerKind.Serial)]);
         var target = new ProgramId("acme", $"app/{waiting.Subject}");
         var row = new InboxRow(target, $"{EventRoute.KeyPrefix}{Guid.Empty:N}", InboxKind.Event, Number: 1, Revision: 0)
         {
             Function = "chase",
             Payload = waiting.ToByteArray(),
+            Routing = isCurrent ? subscriber.Routing : 1,
         };
 
         Assert.Equal(expected, Assert.IsType<Invoke>(InboxPolicy.RequestOf(row, subscriber)).Function);

@@ -28,23 +28,15 @@ internal sealed record QueuedEvent(long Number, long Position, long Event, DateT
 /// <summary>Takes logged events to the inbox, and out of it again. Each row there has a queued run.</summary>
 /// <remarks>
 /// <para>
-/// An event is addressed to a deployment. Its rows name the handlers that were current when they were written, and a
-/// node routes a deployment's rows again before it delivers any of them under other handlers.
+/// An event is addressed to a deployment. Its rows name the handlers that were current when they were written. A deploy
+/// touches none of them: if the handlers have changed, they are chosen again when the event's turn has come.
 /// </para>
-/// <para>
-/// Rows are added only under the tenant's lock. So a tenant's positions are committed in their order, and no row that
-/// was routed before a deploy appears after it.
-/// </para>
+/// <para>Rows are added only under the tenant's lock, so a tenant's positions are committed in their order.</para>
 /// </remarks>
 internal sealed class EventRouter(SqlDatabase database)
 {
     /// <summary>The rows that one transaction discards or deletes.</summary>
     private const int CancelPage = 1000;
-
-    /// <summary>The rows that one transaction routes again, while the tenant's publishers wait.</summary>
-    private const int ReroutePage = 100;
-
-    private sealed record StaleRow(string Target, long Position, long Event);
 
     private sealed record Waiting(
         EventRoute Route,
@@ -88,13 +80,14 @@ internal sealed class EventRouter(SqlDatabase database)
     )
     {
         SqlText run = RunTable.Queue(transaction, routed, route);
+        string? subjectTarget = route.IsPlain ? routed.Header.InstanceIn(route.Deployment) : null;
         return transaction.Add(
             $"""
             INSERT INTO iridium_inbox (tenant, key, kind, target, state, due_at, function, deployment, event, run,
-                position, published_at, is_serial, routing, pinned_version, is_redelivered)
+                position, published_at, is_serial, routing, pinned_version, is_redelivered, subject_target)
             SELECT tenant, {route.IdempotencyKey}, 'event', program, 'due', {Db.NowPlus(InboxTable.Grace)}, handler,
                 deployment, event, number, COALESCE({routed.Position}, number), started_at, {route.IsSerial},
-                {routing}, {(long?)routed.PinnedVersion}, {routed.IsRedelivered}
+                {routing}, {(long?)routed.PinnedVersion}, {routed.IsRedelivered}, {subjectTarget}
             FROM iridium_run WHERE {run} ON CONFLICT DO NOTHING RETURNING number, position, event, published_at
             """,
             row => new QueuedEvent(
@@ -125,34 +118,26 @@ internal sealed class EventRouter(SqlDatabase database)
         string reason
     ) => TryCancelAsync(transaction, tenant, IsOf(deployment), reason);
 
-    /// <summary>Routes all rows of a deployment again whose handlers were chosen from others than it has now.</summary>
-    /// <returns>False if the deployment has changed meanwhile.</returns>
-    public async Task<bool> RerouteAsync(string tenant, Subscriber current)
-    {
-        for (var after = new StaleRow("", 0, 0); ; )
+    /// <summary>Chooses the handlers of an event again, in place of its rows for the instance whose turn it is.</summary>
+    /// <param name="version">That instance's version, or the deployed one if there is no instance.</param>
+    /// <returns>The instances that get the event; null if the deployment has changed.</returns>
+    public Task<string[]?> ChooseAsync(InboxRow row, Subscriber current, int version) =>
+        database.WriteAsync(row.Target.Tenant, "choose", async transaction =>
         {
-            SqlText stale = $"""
-                SELECT target, position, event FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
-                WHERE tenant = {TenantTable.IdOf(tenant)}
-                    AND (target, kind, position) >= ({(
-                    after.Event == 0 ? current.Deployment : after.Target
-                )}, 'event', {after.Position})
-                    AND target < {current.Deployment + "0"} AND kind = 'event' AND deployment = {current.Deployment}
-                    AND routing <> {current.Routing}
-                ORDER BY target, kind, position LIMIT {ReroutePage}
-                """;
-            IReadOnlyList<StaleRow> page = await database.QueryAsync<StaleRow>(tenant, stale).ConfigureAwait(false);
-            long[] events = [.. page.Select(row => row.Event).Distinct()];
-            if (events.Length == 0 || !await RerouteAsync(tenant, current, events, pin: null).ConfigureAwait(false))
-                return events.Length == 0;
-            after = page[^1];
-        }
-    }
-
-    /// <summary>Gives an event the handlers of the version on which its instance stays.</summary>
-    /// <returns>False if the deployment has changed.</returns>
-    public Task<bool> PinAsync(InboxRow row, Subscriber current, int version) =>
-        RerouteAsync(row.Target.Tenant, current, [row.Event], (row.Route, version));
+            if (await TenantTable.LockAsync(transaction, row.Target.Tenant) is not { } tenant)
+                return null;
+            SqlQuery<Subscriber> found = ReadSubscribers(transaction, $"{tenant}", current.Deployment);
+            string? handlers = await transaction.FindAsync<string>(
+                $"""
+                SELECT handlers FROM iridium_deployment
+                WHERE tenant = {tenant} AND name = {current.Deployment} AND version = {version}
+                """
+            );
+            var own = new Subscriber(current.Deployment, version, [.. Handler.Parse(handlers ?? "")]);
+            return found.Rows.SingleOrDefault()?.Routing == current.Routing
+                ? await ChooseAsync(transaction, tenant, row, current, own)
+                : null;
+        });
 
     /// <summary>Cancels a page of the waiting events that match.</summary>
     /// <returns>The number of each run.</returns>
@@ -211,7 +196,7 @@ internal sealed class EventRouter(SqlDatabase database)
         return rows;
     }
 
-    /// <summary>Deletes the rows of an event for a deployment, and returns them.</summary>
+    /// <summary>Deletes the rows of some runs, and returns them.</summary>
     private static ValueTask<List<Waiting>> TakeAsync(SqlTransaction transaction, long tenant, SqlText runs) =>
         transaction.QueryAsync(
             $"""
@@ -232,117 +217,76 @@ internal sealed class EventRouter(SqlDatabase database)
             )
         );
 
-    private Task<bool> RerouteAsync(
-        string tenant,
-        Subscriber current,
-        long[] events,
-        (EventRoute Route, int Version)? pin
-    ) => database.WriteAsync(tenant, "reroute", async transaction =>
-        {
-            SqlQuery<long> locked = transaction.Add<long>(
-                $"SELECT id FROM iridium_tenant WHERE name = {tenant} {Db.Lock}"
-            );
-            SqlText owner = TenantTable.IdOf(tenant);
-            SqlQuery<Subscriber> found = ReadSubscribers(transaction, owner, current.Deployment);
-            string? handlers = await transaction.FindAsync<string>(
-                $"""
-                SELECT handlers FROM iridium_deployment
-                WHERE tenant = {owner} AND name = {current.Deployment} AND version = {(long?)pin?.Version}
-                """
-            );
-            if (found.Rows.SingleOrDefault()?.Routing != current.Routing)
-                return false;
-            // A plain handler's instance has no state yet, so the event simply gets another one.
-            Subscriber? pinned = pin is ({ IsPlain: false }, int version)
-                ? new(current.Deployment, version, [.. Handler.Parse(handlers ?? "")])
-                : null;
-            foreach (long number in events)
-                await RerouteAsync(transaction, locked.Rows[0], number, current, pinned, pin?.Route);
-            return true;
-        });
-
-    /// <param name="pinned">The version of the subject's instance, if that stays behind or ahead.</param>
-    /// <param name="refused">A route that its instance has not accepted.</param>
-    private async ValueTask RerouteAsync(
+    /// <param name="own">The version of the row's instance.</param>
+    private async ValueTask<string[]> ChooseAsync(
         SqlTransaction transaction,
         long tenant,
-        long number,
+        InboxRow row,
         Subscriber current,
-        Subscriber? pinned,
-        EventRoute? refused
+        Subscriber own
     )
     {
         SqlText runs = $"""
             FROM iridium_run {Db.Index("iridium_run_event")}
-            WHERE tenant = {tenant} AND event = {number} AND {Db.Unindexed("deployment")} = {current.Deployment}
+            WHERE tenant = {tenant} AND event = {row.Event} AND {Db.Unindexed("deployment")} = {current.Deployment}
                 AND handler IS NOT NULL
             """;
+        SqlText isOfTarget = $"{Db.Unindexed("program")} = {row.Target.Name}";
         // This waits for a commit that accepts one of them, so the next statement sees that its handler has started.
-        List<Waiting> waiting = await TakeAsync(transaction, tenant, runs);
+        List<Waiting> waiting = await TakeAsync(transaction, tenant, $"{runs} AND {isOfTarget}");
         if (waiting.Count == 0)
-            return;
-        SqlQuery<StoredEvent> header = EventLog.ReadHeader(transaction, tenant, number);
+            return [];
+        SqlQuery<StoredEvent> header = EventLog.ReadHeader(transaction, tenant, row.Event);
         List<string> served = await transaction.QueryAsync<string>(
-            $"SELECT handler {runs} AND status NOT IN ('queued', 'skipped', 'retried')"
+            $"SELECT handler {runs} AND status NOT IN ('skipped', 'retried') AND NOT (status = 'queued' AND {isOfTarget})"
         );
 
         long salt = database.Environment.NewAscendingId();
-        StoredEvent addressed = await ScheduleTable.ReaddressAsync(
-            transaction,
-            tenant,
-            current.Deployment,
-            header.Rows[0]
-        );
+        StoredEvent logged = header.Rows[0];
+        StoredEvent addressed = await ScheduleTable.ReaddressAsync(transaction, tenant, current.Deployment, logged);
         EventRoute[] wanted = current.Route(addressed, salt);
-        if (pinned is not null)
-            wanted = Subscriber.Pin(wanted, pinned.Route(header.Rows[0], salt));
-        EventRoute[] queued = [.. waiting.Select(row => row.Route)];
-        EventRoute[] chosen = Subscriber.Reroute(wanted, queued, served);
-        if (pinned is null && !addressed.IsOccurrence)
-            chosen = Subscriber.KeepPlace(chosen, queued, refused);
-        var routed = new RoutedEvent(tenant, $"{number}", header.Rows[0], waiting[0].PublishedAt)
+        bool isOnOtherVersion = own.Routing != current.Routing;
+        bool isPinned = isOnOtherVersion && !row.Route.IsPlain;
+        if (isPinned)
+            wanted = Subscriber.Pin(wanted, own.Route(logged, salt));
+        EventRoute[] chosen = Subscriber.Choose(wanted, [.. waiting.Select(one => one.Route)], served);
+        var routed = new RoutedEvent(tenant, $"{row.Event}", logged, waiting[0].PublishedAt)
         {
-            Position = waiting.Min(row => row.Position),
-            IsRedelivered = waiting.Exists(row => row.IsRedelivered),
+            Position = waiting.Min(one => one.Position),
+            IsRedelivered = waiting.Exists(one => one.IsRedelivered),
         };
         List<Waiting> dropped = [.. waiting];
+        List<string> targets = [];
         foreach (EventRoute route in chosen)
         {
             // A handler that has not changed keeps its run and its key, by which its instance recognizes a copy.
-            Waiting? same = dropped.Find(row => IsSame(row.Route, route));
+            Waiting? same = dropped.Find(one => IsSame(one.Route, route));
             dropped.Remove(same!);
-            int? version = route.IsPlain ? null : pinned?.Version;
-            // Readers start at the position that they have last seen for an instance, so it must not go back.
-            long? position = waiting.Where(row => row.Route.Target == route.Target).Min(row => (long?)row.Position);
-            Add(
-                transaction,
-                routed with
-                {
-                    PinnedVersion = version,
-                    Position = position ?? routed.Position,
-                },
-                same?.Route ?? route,
-                current.Routing
-            );
+            EventRoute added = same?.Route ?? route;
+            int? version = isPinned && !route.IsPlain ? own.Version : null;
+            Add(transaction, routed with { PinnedVersion = version }, added, current.Routing);
+            targets.Add(added.Target);
         }
         // Beside the run of a renamed handler, a skipped one under its old name would look like a lost event.
-        bool areReplaced = pinned is null && chosen.Length >= waiting.Count;
+        bool areReplaced = !isPinned && chosen.Length >= waiting.Count;
         foreach ((EventRoute route, long run, _, _, _) in dropped)
         {
             if (areReplaced || chosen.Any(other => other.Function == route.Function))
                 transaction.Add($"DELETE FROM iridium_run WHERE tenant = {tenant} AND number = {run}");
             else
                 RunTable.EndQueued(transaction, tenant, [run], RunStatus.Skipped, Explain(route));
-            InboxTable.Advance(transaction, $"{tenant}", route.Target, routed.Position.Value);
         }
+        InboxTable.Advance(transaction, $"{tenant}", row.Target.Name, routed.Position.Value);
+        return [.. targets.Distinct()];
 
+        // A plain handler's instance has no state yet, so the event gets another one if that is on another version.
         bool IsSame(EventRoute old, EventRoute route) =>
             (old.Function, old.IsPlain, old.IsSerial) == (route.Function, route.IsPlain, route.IsSerial)
-            && !(old.IsPlain && old == refused);
+            && !(old.IsPlain && isOnOtherVersion);
 
         string Explain(EventRoute route) =>
-            pinned is null || pinned.Version == current.Version
-                ? $"In version {current.Version}, {route.Function}() no longer subscribes to it."
-                : $"Its instance stays on version {pinned.Version}, where {route.Function}() does not subscribe to it.";
+            isPinned
+                ? $"Its instance stays on version {own.Version}, where {route.Function}() does not subscribe to it."
+                : $"In version {current.Version}, {route.Function}() no longer subscribes to it.";
     }
 }

@@ -37,7 +37,8 @@ internal static class RedeliveryRules
             && runs.All(run => IsDone(run) && run.Number <= scope.LastRun);
         HashSet<string> served = [.. runs.Where(run => !IsOpen(run)).Select(run => run.Handler)];
         // If a handler that has had the event is gone, any other name can be that handler, as after a rollback.
-        bool mayRepeat = !served.All(IsWanted);
+        // A queued run keeps a former name until its turn.
+        bool mayRepeat = runs.Any(run => run.Status != RunStatus.Queued && !IsOpen(run) && !IsWanted(run.Handler));
         List<PastRun> open = [.. runs.Where(run => !served.Contains(run.Handler))];
         List<PastRun> renamed = open.FindAll(run => !mayRepeat && !IsWanted(run.Handler) && !WasRerouted(run));
         List<Redelivery> chosen = [];

@@ -10,7 +10,7 @@ internal sealed record Subscriber(string Deployment, int Version, Handler[] Hand
 
     public Handler[] Schedules => Array.FindAll(Handlers, handler => handler.Times is not null);
 
-    /// <summary>Says from which version a row has its handler. One that must be routed again names none.</summary>
+    /// <summary>Says from which version a row has its handler. One that must be chosen again names none.</summary>
     public EventMark MarkOf(InboxRow row)
     {
         var mark = new EventMark(row.Position, row.IsSerial)
@@ -48,27 +48,15 @@ internal sealed record Subscriber(string Deployment, int Version, Handler[] Hand
         return [.. chosen.DistinctBy(route => route.Function)];
     }
 
-    /// <summary>Keeps an event waiting for the handlers that were removed, unless new ones take their place.</summary>
-    /// <remarks>
-    /// It is skipped only when its turn has come. Otherwise a deploy that is rolled back, or that the instance rejects,
-    /// would drop the whole backlog.
-    /// </remarks>
-    /// <param name="chosen">The result of <see cref="Reroute"/>.</param>
-    /// <param name="refused">The route whose turn has come; otherwise null.</param>
-    public static EventRoute[] KeepPlace(EventRoute[] chosen, EventRoute[] waiting, EventRoute? refused) =>
-        chosen.All(route => waiting.Any(old => old.Function == route.Function))
-            ? [.. chosen.UnionBy(waiting.Where(route => route != refused), route => route.Function)]
-            : chosen;
-
     /// <summary>Returns the handlers that a waiting event gets, after its deployment's handlers have changed.</summary>
     /// <remarks>
     /// No name runs twice. If a handler that has had the event is gone, a new name can be that handler again. It then
     /// gets the event only in place of a waiting handler of its form.
     /// </remarks>
     /// <param name="wanted">The handlers that would get a new event.</param>
-    /// <param name="waiting">Those for which the event is in the inbox.</param>
-    /// <param name="served">The names of those that have started, or for which it was discarded.</param>
-    public static EventRoute[] Reroute(EventRoute[] wanted, EventRoute[] waiting, IReadOnlyCollection<string> served)
+    /// <param name="waiting">Those for which it waits at the instance whose turn it is.</param>
+    /// <param name="served">The names of its others, which have started, were discarded, or wait elsewhere.</param>
+    public static EventRoute[] Choose(EventRoute[] wanted, EventRoute[] waiting, IReadOnlyCollection<string> served)
     {
         List<EventRoute> gone = [.. waiting.Where(route => !IsWanted(route.Function))];
         bool mayRepeat = !served.All(IsWanted);

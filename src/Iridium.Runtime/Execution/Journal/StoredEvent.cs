@@ -105,6 +105,9 @@ internal sealed partial class StoredEvent
             ? call
             : null;
 
+    /// <summary>Returns the name of the instance that a deployment has for the event's subject.</summary>
+    public string InstanceIn(string deployment) => Subject.Length == 0 ? deployment : $"{deployment}/{Subject}";
+
     /// <summary>Returns the calls that take the event to the handlers of one version.</summary>
     /// <param name="salt">Makes the keys differ from those of an earlier event that has had the same id.</param>
     public IEnumerable<EventRoute> Route(string deployment, IEnumerable<Handler> handlers, long salt) =>
@@ -116,8 +119,10 @@ internal sealed partial class StoredEvent
                 string identity = $"{Source}\n{Id}\n{salt}\n{deployment}\n{handler.Function}";
                 byte[] hash = Hashes.Instance.Sha256(Encoding.UTF8.GetBytes(identity));
                 string key = Convert.ToHexStringLower(hash, 0, 16);
-                string instance = handler.Kind == HandlerKind.Own ? EventNames.OwnKeyPrefix + key[..20] : Subject;
-                string target = instance.Length == 0 ? deployment : $"{deployment}/{instance}";
+                string target =
+                    handler.Kind == HandlerKind.Own
+                        ? $"{deployment}/{EventNames.OwnKeyPrefix}{key[..20]}"
+                        : InstanceIn(deployment);
                 bool isSerial = handler.Kind is HandlerKind.Own or HandlerKind.Serial;
                 return new EventRoute(target, handler.Function, isSerial, key);
             });

@@ -18,7 +18,7 @@ internal static class Steps
         // An event creates its instance before its handler starts, so a discard or a deploy can come in between.
         if (first is not null && state.Instance is null)
             yield return new(state with { Instance = state.Ready }, IsRequired: false);
-        foreach (Step step in state.Waiting.SelectMany(one => Deliver(state, one, isFirst: one == first)))
+        foreach (Step step in state.Waiting.SelectMany(one => Deliver(state, one, first)))
             yield return step;
 
         // A timer never waits for an event that running code keeps from starting.
@@ -41,14 +41,17 @@ internal static class Steps
             state.Waiting.Any(one => one.IsInLine && one.Acknowledged.Latest < deadline);
     }
 
-    private static IEnumerable<Step> Deliver(Subject state, Delivery delivery, bool isFirst)
+    private static IEnumerable<Step> Deliver(Subject state, Delivery delivery, Delivery? first)
     {
+        bool isFirst = delivery == first;
         Event logged = state[delivery.Event];
         Handler[] deployed = state.HandlersOf(logged);
         Handler[] plain = [.. deployed.Where(one => one.IsPlain && IsOwed(state, delivery, one))];
         Handler[] ordered = [.. InInstance(state, delivery)];
+        bool isHeldUp = state.IsHeld || state.Waiting.TakeWhile(one => one != delivery).Contains(first);
+        bool mustStartPlain = !logged.IsAmbiguous && !(delivery.IsStale && isHeldUp);
         foreach (Handler handler in plain)
-            yield return new(Start(state, delivery, handler, isOfInstance: false), !logged.IsAmbiguous);
+            yield return new(Start(state, delivery, handler, isOfInstance: false), mustStartPlain);
 
         bool isAfterTimer = state.Runs.Any(run =>
             run.IsOfInstance && run.Timer?.Latest < delivery.Acknowledged.Earliest

@@ -80,6 +80,7 @@ internal sealed record Subject(Timing Timing, Release Deployed)
             IEnumerable<char> served = Runs.Where(run => run.Event == logged.Id).Select(run => run.Handler.Purpose);
             IEnumerable<char> queued = Waiting.Where(one => one.Event == logged.Id).SelectMany(one => one.Purposes);
             string added = before.SequenceEqual(after) ? "" : Set(PurposesOf(after).Except(served).Except(queued));
+            bool mayBeInLine = before.Any(handler => !handler.IsPlain);
             next = next.NoteChanges(logged.Id, CountChanges(before, after)) with
             {
                 Waiting = next.Waiting.Change(
@@ -88,6 +89,7 @@ internal sealed record Subject(Timing Timing, Release Deployed)
                         one with
                         {
                             Purposes = Set(one.Purposes + added),
+                            IsStale = one.IsStale || (mayBeInLine && !before.SequenceEqual(after)),
                             IsInLine = one.IsInLine && !after.Except(before).Any(handler => handler.IsPlain),
                         }
                 ),

@@ -78,7 +78,11 @@ internal sealed record Event(string Id, string Purposes, Act Act)
 /// <summary>An event that waits.</summary>
 /// <param name="Purposes">Those of the handlers that have yet to get it.</param>
 /// <param name="IsInLine">Whether it waits for its subject's instance, even if its handler has been removed.</param>
-internal sealed record Delivery(string Event, string Purposes, Window Acknowledged, bool IsInLine);
+internal sealed record Delivery(string Event, string Purposes, Window Acknowledged, bool IsInLine)
+{
+    /// <summary>Whether a deploy has changed its handlers while it was in line. It gets the new ones in its turn.</summary>
+    public bool IsStale { get; init; }
+}
 
 /// <summary>A handler that has started.</summary>
 /// <param name="IsOfInstance">False if it has an instance of its own.</param>

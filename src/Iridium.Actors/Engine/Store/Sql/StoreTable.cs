@@ -147,7 +147,10 @@ internal sealed partial record StoreTable(string Name, string Size)
             ExpiresAt = "expires_at",
             MayExpire = "status <> 'failed'",
         },
-        new("iridium_inbox", "200 + 2 * #key + 2 * #target + 2 * #awaits + #function + #reason + #arguments")
+        new(
+            "iridium_inbox",
+            "200 + 2 * (#key + #target + #subject_target + #awaits) + #function + #reason + #arguments"
+        )
         {
             IsCounted = "@kind <> 'health'",
             IsQueued = "@kind = 'event'",

@@ -763,16 +763,19 @@ CREATE TABLE iridium_inbox (
     is_redelivered BOOLEAN NOT NULL DEFAULT FALSE, -- Its run takes the place of an earlier one.
     routing BIGINT,                         -- A hash of the handlers from which the function was chosen.
     pinned_version BIGINT,                  -- The version of those, if its instance stays on another than it should.
+    subject_target TEXT COLLATE "C",        -- For a plain handler: the instance of the event's subject.
     -- Only a notice has these.
     awaits TEXT COLLATE "C",                -- The program or the rate limit that it waits for, or a call's sender.
     call_number BIGINT,                     -- The target's call or host call that it is about.
     arguments BYTEA,
     PRIMARY KEY (tenant, key)
-    -- Erasure deletes key, target, reason, function, deployment, awaits, arguments.
+    -- Erasure deletes key, target, reason, function, deployment, subject_target, awaits, arguments.
 );
 -- The events of an instance in their order, and its notices. The condition keeps PostgreSQL from choosing it for a
 -- search by key, as it would whenever it has last seen the table empty.
 CREATE INDEX iridium_inbox_target ON iridium_inbox (tenant, target, kind, position, number) WHERE kind IS NOT NULL;
+-- The events that a deploy can move from plain handlers to an instance, ahead of its later ones.
+CREATE INDEX iridium_inbox_subject ON iridium_inbox (tenant, subject_target, position) WHERE subject_target IS NOT NULL;
 -- The scheduler's poll for the rows that have become due since its previous one.
 CREATE INDEX iridium_inbox_due ON iridium_inbox (due_at) WHERE due_at IS NOT NULL;
 -- The due rows of one deployment, or a tenant's notices, and the rows that a change to the tenant wakes.

@@ -116,12 +116,7 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
                 InboxChange.Complete(var row) => store.Inbox.CompleteAsync(row),
                 InboxChange.Postpone(var row, var postponement) => store.Inbox.PostponeAsync(row, postponement),
                 InboxChange.QueueBehind(var row, long from) => store.Inbox.QueueBehindAsync(row, from),
-                InboxChange.Pin(var row, var subscriber, int version) => store.Router.PinAsync(
-                    row,
-                    subscriber,
-                    version
-                ),
-                _ => store.Router.RerouteAsync(queue.Target.Tenant, ((InboxChange.Reroute)change).Subscriber),
+                _ => ChooseAsync(store, (InboxChange.Choose)change),
             };
             return new Written(queue, change, await write.ConfigureAwait(false));
         });
@@ -144,6 +139,15 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
     void IInboxScanHost.StartTimeout(InboxRange range) => Timers.StartSingleTimer(range, range, PageTimeout);
 
     void IInboxScanHost.Complete(object waiter) => ((TaskCompletionSource)waiter).TrySetResult();
+
+    private async Task<bool> ChooseAsync(ProgramStore store, InboxChange.Choose choice)
+    {
+        (InboxRow row, Subscriber subscriber, int version) = choice;
+        string[]? targets = await store.Router.ChooseAsync(row, subscriber, version).ConfigureAwait(false);
+        foreach (string target in targets ?? [])
+            _parts.Delivery.NudgeEvents(new ProgramId(row.Target.Tenant, target));
+        return targets is not null;
+    }
 
     private async Task<IResponse> SendAsync(ProgramStore store, InboxRow row, InboxPage page)
     {

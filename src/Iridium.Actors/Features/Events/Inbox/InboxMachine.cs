@@ -40,11 +40,8 @@ internal abstract record InboxChange
     /// <inheritdoc cref="InboxTable.QueueBehindAsync"/>
     public sealed record QueueBehind(InboxRow Row, long From) : InboxChange;
 
-    /// <inheritdoc cref="EventRouter.PinAsync"/>
-    public sealed record Pin(InboxRow Row, Subscriber Subscriber, int Version) : InboxChange;
-
-    /// <inheritdoc cref="EventRouter.RerouteAsync(string, Subscriber)"/>
-    public sealed record Reroute(Subscriber Subscriber, long Generation) : InboxChange;
+    /// <inheritdoc cref="EventRouter.ChooseAsync(InboxRow, Subscriber, int)"/>
+    public sealed record Choose(InboxRow Row, Subscriber Subscriber, int Version) : InboxChange;
 }
 
 /// <summary>Decides which rows of the inbox one node delivers, and when. It has no I/O, clock or threads.</summary>
@@ -71,42 +68,34 @@ internal sealed class InboxMachine(IInboxHost host)
     /// <summary>The large payloads that the node holds. A tenant has at most one of them.</summary>
     public const int MaxLarge = 4;
 
-    /// <summary>Beyond this many positions, all are forgotten, which costs each instance one longer read.</summary>
-    private const int MaxPositions = 100_000;
+    /// <summary>Beyond this many starts, all are forgotten, which costs each instance one longer read.</summary>
+    private const int MaxStarts = 100_000;
+
+    /// <summary>The group of a tenant's notices. The others have the names of their deployments.</summary>
+    private const string Notices = "";
 
     /// <summary>A row that cannot be changed is usually locked by a commit.</summary>
     private static readonly TimeSpan ConflictPause = TimeSpan.FromMilliseconds(20);
 
     private readonly Dictionary<InboxQueue, Delivery> _deliveries = [];
-    private readonly Dictionary<string, List<Group>> _groups = [];
 
-    /// <summary>Each tenant's deliveries with a large payload. Only the first can be reading or sending it.</summary>
-    private readonly Dictionary<string, Queue<Delivery>> _largeOfTenant = [];
-    private readonly Queue<string> _waitingForLarge = [];
+    /// <summary>Each tenant's deliveries, by their groups.</summary>
+    private readonly Dictionary<string, FairQueue<string, Delivery>> _turns = [];
 
-    /// <summary>The state of each deployment for which all its rows are known to be routed.</summary>
-    private readonly Dictionary<(string Tenant, string Deployment), Routing> _routed = [];
+    /// <summary>The deliveries with a large payload, by their tenants.</summary>
+    private readonly FairQueue<string, Delivery> _large = new(maxOfParty: 1);
 
-    /// <summary>Each instance has no event before its position, until its deployment is routed again.</summary>
-    private readonly Dictionary<ProgramId, (Routing Routing, long Position)> _positions = [];
-    private int _large;
+    private readonly Dictionary<ProgramId, Start> _starts = [];
 
     /// <summary>Delivers a queue, or has a delivery in flight read it again.</summary>
     /// <param name="found">The row for which a scan asks; otherwise null.</param>
     /// <returns>False if too many queues of its group wait.</returns>
     public bool Nudge(InboxQueue queue, DueRow? found = null)
     {
-        if (queue.Notice is null && found?.Position < _positions.GetValueOrDefault(queue.Target).Position)
-            _positions.Remove(queue.Target);
-        if (!_deliveries.TryGetValue(queue, out Delivery? delivery))
-        {
-            Group group = GroupOf(queue);
-            if (group.Members >= MaxWaiting)
-                return false;
-            _deliveries[queue] = delivery = new Delivery(queue, group);
-            group.Members++;
-            group.Waiting.Enqueue(delivery);
-        }
+        if (queue.Notice is null && found?.Position < _starts.GetValueOrDefault(queue.Target).Position)
+            _starts.Remove(queue.Target);
+        if ((_deliveries.GetValueOrDefault(queue) ?? TryAdd(queue)) is not { } delivery)
+            return false;
         delivery.IsNudged = true;
         if (found is not null)
             delivery.FoundAt = Math.Min(found.Position, delivery.FoundAt ?? long.MaxValue);
@@ -119,26 +108,22 @@ internal sealed class InboxMachine(IInboxHost host)
     public void OnPublished(InboxPage page)
     {
         var queue = new InboxQueue(page.Rows[0].Target);
-        Group group = GroupOf(queue);
-        Routing? routing = _routed.GetValueOrDefault((queue.Target.Tenant, queue.Target.Deployment));
-        bool isNext = group is { IsOpen: true, Waiting.Count: 0 } && HasRoom(_groups[queue.Target.Tenant]);
-        if (!isNext || _deliveries.ContainsKey(queue) || routing != Routing.Of(page.Subscriber!, host.Generation))
-        {
-            Nudge(queue);
+        if (_deliveries.ContainsKey(queue) || TryAdd(queue) is null)
             return;
-        }
-        _deliveries[queue] = new Delivery(queue, group) { Routing = routing };
-        group.Members++;
-        group.InFlight++;
-        OnRead(queue, page);
+        // No other delivery of the tenant can start, or it would have done so already.
+        if (TakeTurn(queue.Target.Tenant) is not null)
+            OnRead(queue, page);
     }
 
     public void OnRead(InboxQueue queue, InboxPage page)
     {
         Delivery delivery = _deliveries[queue];
         (delivery.Page, delivery.Index) = (page, 0);
-        if (page.Subscriber is { } subscriber && !IsRouted(delivery, subscriber))
-            Reroute(delivery, subscriber);
+        if (delivery.Start.Position > 0 && delivery.Start.Version != page.Subscriber?.Version)
+        {
+            _starts.Remove(queue.Target);
+            Repeat(delivery);
+        }
         else if (page.Rows is not [var first, ..] || (queue.Notice is null && page.Subscriber is null))
             Finish(delivery);
         else if (!first.IsEarly)
@@ -158,10 +143,10 @@ internal sealed class InboxMachine(IInboxHost host)
             OnDelivered(delivery, row, response as Failed);
         else if (
             delivery.Page.Subscriber is { } subscriber
-            && delivery.PinnedEvent != row.Event
+            && delivery.ChosenEvent != row.Event
             && InboxPolicy.FindVersion(row, response, subscriber) is { } version
         )
-            host.Write(queue, new InboxChange.Pin(row, subscriber, version));
+            host.Write(queue, new InboxChange.Choose(row, subscriber, version));
         else if (InboxPolicy.FindPause(row, response, delivery.Attempts) is { } pause)
             Pause(delivery, pause);
         else
@@ -174,14 +159,9 @@ internal sealed class InboxMachine(IInboxHost host)
         Delivery delivery = _deliveries[queue];
         switch (change)
         {
-            case InboxChange.Reroute(var subscriber, long generation):
-                if (_routed.Count >= MaxPositions)
-                    _routed.Clear();
-                _routed[(queue.Target.Tenant, subscriber.Deployment)] = Routing.Of(subscriber, generation);
-                Repeat(delivery);
-                break;
-            case InboxChange.Pin pin:
-                delivery.PinnedEvent = pin.Row.Event;
+            case InboxChange.Choose choice:
+                delivery.ChosenEvent = isApplied ? choice.Row.Event : null;
+                delivery.HasProgressed = true;
                 Repeat(delivery);
                 break;
             case InboxChange.QueueBehind:
@@ -216,84 +196,74 @@ internal sealed class InboxMachine(IInboxHost host)
         Finish(_deliveries[queue]);
     }
 
-    private static bool HasRoom(List<Group> groups) =>
-        groups.Sum(group => group.Deployment is null ? 0 : group.InFlight) < MaxOfTenant;
-
-    private Group GroupOf(InboxQueue queue)
+    private Delivery? TryAdd(InboxQueue queue)
     {
-        string? deployment = queue.Notice is null ? queue.Target.Deployment : null;
-        _groups.TryAdd(queue.Target.Tenant, []);
-        List<Group> groups = _groups[queue.Target.Tenant];
-        if (groups.Find(group => group.Deployment == deployment) is { } known)
-            return known;
-        groups.Add(new Group(deployment));
-        return groups[^1];
+        var delivery = new Delivery(queue);
+        if (!_turns.TryGetValue(queue.Target.Tenant, out FairQueue<string, Delivery>? turns))
+            _turns[queue.Target.Tenant] = turns = new(MaxOfGroup);
+        if (turns.WaitingOf(delivery.Group) + turns.InFlightOf(delivery.Group) >= MaxWaiting)
+            return null;
+        turns.Add(delivery.Group, delivery);
+        return _deliveries[queue] = delivery;
     }
+
+    private Delivery? TakeTurn(string tenant) =>
+        _turns.GetValueOrDefault(tenant) is { } turns
+            ? turns
+                .Take((group, _) => group == Notices || turns.InFlight - turns.InFlightOf(Notices) < MaxOfTenant)
+                ?.Item
+            : null;
 
     private void StartNext(string tenant)
     {
-        while (_groups.GetValueOrDefault(tenant) is { } groups)
+        while (_large.InFlight < MaxLarge && _large.Take()?.Item is { } large)
         {
-            bool hasRoom = HasRoom(groups);
-            if (groups.Find(group => group.CanStart && (hasRoom || group.Deployment is null)) is not { } next)
-                return;
-            groups.Remove(next);
-            groups.Add(next);
-            next.InFlight++;
-            Read(next.Waiting.Dequeue());
+            large.IsLarge = true;
+            Read(large);
         }
+        while (TakeTurn(tenant) is { } next)
+            Read(next);
     }
 
     private void Read(Delivery delivery)
     {
-        ProgramId target = delivery.Queue.Target;
+        Start known = delivery.Queue.Notice is null ? _starts.GetValueOrDefault(delivery.Queue.Target) : default;
+        delivery.Start = known.Generation == host.Generation ? known : new(host.Generation, Version: 0, Position: 0);
         delivery.IsNudged = false;
-        delivery.Routing = _routed.GetValueOrDefault((target.Tenant, target.Deployment));
-        (Routing routing, long position) = _positions.GetValueOrDefault(target);
-        host.Read(delivery.Queue, ReferenceEquals(routing, delivery.Routing) ? position : 0, delivery.IsLarge);
-    }
-
-    /// <remarks>
-    /// It is not enough that the queue's own rows are current. An earlier event can still wait for a plain handler that
-    /// has since become one of this instance.
-    /// </remarks>
-    private bool IsRouted(Delivery delivery, Subscriber subscriber) =>
-        delivery.Routing == Routing.Of(subscriber, host.Generation)
-        && delivery.Page!.Rows.All(row => row.Routing == subscriber.Routing);
-
-    private void Reroute(Delivery delivery, Subscriber subscriber)
-    {
-        Routing? latest = _routed.GetValueOrDefault((delivery.Queue.Target.Tenant, subscriber.Deployment));
-        if (delivery.Group.Rerouting is not null || !ReferenceEquals(latest, delivery.Routing))
-        {
-            Repeat(delivery);
-            return;
-        }
-        delivery.Group.Rerouting = delivery;
-        host.Write(delivery.Queue, new InboxChange.Reroute(subscriber, host.Generation));
+        host.Read(delivery.Queue, delivery.Start.Position, delivery.IsLarge);
     }
 
     private void SendNext(Delivery delivery)
     {
-        InboxRow row = delivery.Page!.Rows[delivery.Index];
-        if (row.Kind == InboxKind.Event && !EventNames.IsOwnName(row.Target.Name))
+        (InboxQueue queue, InboxPage page) = (delivery.Queue, delivery.Page!);
+        InboxRow row = page.Rows[delivery.Index];
+        if (row.Routing == page.Subscriber?.Routing && !EventNames.IsOwnName(row.Target.Name))
         {
-            if (_positions.Count >= MaxPositions)
-                _positions.Clear();
-            _positions[row.Target] = (delivery.Routing!, row.Position);
+            // That event's handler may have become one of this instance.
+            if (row.FollowsOtherRouting)
+            {
+                OnAnswer(queue, new Busy("an earlier event of its subject has yet to get the deployed handlers"));
+                return;
+            }
+            if (_starts.Count >= MaxStarts)
+                _starts.Clear();
+            _starts[row.Target] = delivery.Start with { Version = page.Subscriber.Version, Position = row.Position };
         }
         if (row.Payload is not null)
-            host.Send(delivery.Queue, row, delivery.Page);
+            host.Send(queue, row, page);
         else if (delivery.IsLarge)
-            OnAnswer(delivery.Queue, new Failed(FailureKind.StoreUnavailable, "its data is missing from the store"));
+            OnAnswer(queue, new Failed(FailureKind.StoreUnavailable, "its data is missing from the store"));
         else
-            WaitForLarge(delivery);
+        {
+            _large.Add(queue.Target.Tenant, delivery);
+            StartNext(queue.Target.Tenant);
+        }
     }
 
     private void OnDelivered(Delivery delivery, InboxRow row, Failed? refusal)
     {
         delivery.HasProgressed = true;
-        delivery.PinnedEvent = null;
+        delivery.ChosenEvent = null;
         delivery.Attempts = 0;
         delivery.Index++;
         if (row.Kind != InboxKind.Event)
@@ -304,26 +274,6 @@ internal sealed class InboxMachine(IInboxHost host)
             Repeat(delivery);
         else
             Finish(delivery);
-    }
-
-    private void WaitForLarge(Delivery delivery)
-    {
-        string tenant = delivery.Queue.Target.Tenant;
-        if (_largeOfTenant.TryAdd(tenant, []))
-            _waitingForLarge.Enqueue(tenant);
-        _largeOfTenant[tenant].Enqueue(delivery);
-        StartLarge();
-    }
-
-    private void StartLarge()
-    {
-        while (_large < MaxLarge && _waitingForLarge.TryDequeue(out string? tenant))
-        {
-            _large++;
-            Delivery first = _largeOfTenant[tenant].Peek();
-            first.IsLarge = true;
-            Read(first);
-        }
     }
 
     private void Pause(Delivery delivery, TimeSpan delay)
@@ -341,74 +291,35 @@ internal sealed class InboxMachine(IInboxHost host)
 
     private void Finish(Delivery delivery)
     {
-        (Group group, string tenant) = (delivery.Group, delivery.Queue.Target.Tenant);
-        group.InFlight--;
-        if (group.Rerouting == delivery)
-            group.Rerouting = null;
+        string tenant = delivery.Queue.Target.Tenant;
+        FairQueue<string, Delivery> turns = _turns[tenant];
+        turns.Complete(delivery.Group);
         if (delivery.IsLarge)
-        {
-            _large--;
-            _largeOfTenant[tenant].Dequeue();
-            if (_largeOfTenant[tenant].Count > 0)
-                _waitingForLarge.Enqueue(tenant);
-            else
-                _largeOfTenant.Remove(tenant);
-        }
+            _large.Complete(tenant);
         (delivery.Page, delivery.IsLarge, delivery.IsPaused) = (null, false, false);
         if (delivery.IsNudged)
-            group.Waiting.Enqueue(delivery);
+            turns.Add(delivery.Group, delivery);
         else
-            Remove(delivery);
-        StartLarge();
+        {
+            _deliveries.Remove(delivery.Queue);
+            if (turns is { Count: 0, InFlight: 0 })
+                _turns.Remove(tenant);
+            host.End(delivery.Queue, delivery.HasProgressed);
+        }
         StartNext(tenant);
     }
 
-    private void Remove(Delivery delivery)
-    {
-        string tenant = delivery.Queue.Target.Tenant;
-        _deliveries.Remove(delivery.Queue);
-        delivery.Group.Members--;
-        if (delivery.Group.Members == 0)
-            _groups[tenant].Remove(delivery.Group);
-        if (_groups[tenant].Count == 0)
-            _groups.Remove(tenant);
-        host.End(delivery.Queue, delivery.HasProgressed);
-    }
+    /// <summary>An instance has no event before this position, until a deploy moves one there.</summary>
+    private readonly record struct Start(long Generation, int Version, long Position);
 
-    /// <remarks>It has the version, because other nodes can route rows between a deploy and its rollback.</remarks>
-    private sealed record Routing(long Generation, int Version, long Handlers)
-    {
-        public static Routing Of(Subscriber subscriber, long generation) =>
-            new(generation, subscriber.Version, subscriber.Routing);
-    }
-
-    /// <param name="deployment">Null for a tenant's notices.</param>
-    private sealed class Group(string? deployment)
-    {
-        public string? Deployment => deployment;
-
-        public Queue<Delivery> Waiting { get; } = [];
-
-        public int Members { get; set; }
-
-        public int InFlight { get; set; }
-
-        /// <summary>The delivery that has the deployment's rows routed again, while the others wait.</summary>
-        public Delivery? Rerouting { get; set; }
-
-        public bool IsOpen => InFlight < MaxOfGroup && Rerouting is null;
-
-        public bool CanStart => Waiting.Count > 0 && IsOpen;
-    }
-
-    private sealed class Delivery(InboxQueue queue, Group group)
+    private sealed class Delivery(InboxQueue queue)
     {
         public InboxQueue Queue => queue;
 
-        public Group Group => group;
+        public string Group { get; } = queue.Notice is null ? queue.Target.Deployment : Notices;
 
-        /// <summary>For what its deployment was known to be routed when the page was asked for.</summary>
-        public Routing? Routing { get; set; }
+        /// <summary>From where the page was asked for.</summary>
+        public Start Start { get; set; }
 
         public InboxPage? Page { get; set; }
 
@@ -427,8 +338,8 @@ internal sealed class InboxMachine(IInboxHost host)
 
         public bool IsPaused { get; set; }
 
-        /// <summary>A worker that lies about its version must not have a row routed again without a pause.</summary>
-        public long? PinnedEvent { get; set; }
+        /// <summary>A worker that lies about its version must not have handlers chosen again without a pause.</summary>
+        public long? ChosenEvent { get; set; }
 
         public bool HasProgressed { get; set; }
     }

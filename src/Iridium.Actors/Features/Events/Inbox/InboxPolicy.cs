@@ -48,10 +48,9 @@ internal static class InboxPolicy
         refusal switch
         {
             OnOtherVersion other => other.Version,
-            // An event whose handler was removed creates no instance, so it has no turn to wait for.
-            Failed { Kind: FailureKind.NotFound or FailureKind.Ended }
-                when row.Payload is not null && RequestOf(row, subscriber) is Invoke { Function: "" } =>
-                subscriber.Version,
+            // Without an instance, there is no turn to wait for. One whose top-level code has failed counts as none.
+            Failed { Kind: FailureKind.NotFound or FailureKind.Ended or FailureKind.Raised or FailureKind.Limit }
+                when row.Routing != subscriber.Routing => subscriber.Version,
             _ => null,
         };
 
@@ -89,15 +88,16 @@ internal static class InboxPolicy
         };
     }
 
+    /// <remarks>
+    /// If a deploy has changed the handlers, the call has no function, and only asks whether it is the event's turn.
+    /// To choose them earlier would drop a whole backlog for a deploy that is rolled back.
+    /// </remarks>
     private static Invoke CallOf(InboxRow row, Subscriber subscriber)
     {
         EventMark mark = subscriber.MarkOf(row) with { IsFirstAttempt = row.IsFirstAttempt };
         StoredEvent stored = StoredEvent.Parser.ParseFrom(row.Payload);
-        bool isRemoved =
-            row.PinnedVersion is null
-            && !stored.IsOccurrence
-            && !subscriber.Route(stored, salt: 0).Any(route => route.Function == row.Function);
-        // A call without a function only waits for its turn; see Subscriber.KeepPlace.
-        return stored.ToCall(isRemoved ? row.Route with { Function = "" } : row.Route, mark, row.Payload!);
+        return row.Routing == subscriber.Routing
+            ? stored.ToCall(row.Route, mark, row.Payload!)
+            : stored.ToCall(row.Route with { Function = "" }, mark with { Version = subscriber.Version }, row.Payload!);
     }
 }

@@ -107,6 +107,9 @@ internal sealed record InboxRow(ProgramId Target, string Key, InboxKind Kind, lo
     /// <summary>The version of an instance that stays behind or ahead of its deployment; otherwise null.</summary>
     public int? PinnedVersion { get; init; }
 
+    /// <summary>Whether an earlier event of its subject waits for a plain handler with another routing.</summary>
+    public bool FollowsOtherRouting { get; init; }
+
     public EventRoute Route => new(Target.Name, Function, IsSerial, Key[EventRoute.KeyPrefix.Length..]);
 }
 

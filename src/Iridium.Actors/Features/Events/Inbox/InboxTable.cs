@@ -357,7 +357,15 @@ internal sealed class InboxTable(SqlDatabase database)
             $"FROM iridium_inbox n WHERE n.tenant = {tenant} AND n.key = {notice}"
         );
         int maxBytes = reading.IsLarge ? int.MaxValue : MaxSmallBytes;
-        SqlQuery<InboxRow> rows = transaction.Add($"SELECT {Columns(maxBytes)} {first}", row => Read(row, target));
+        SqlText followsOther = $"""
+            (SELECT 1 FROM iridium_inbox o {Db.Index("iridium_inbox_subject")}
+                WHERE o.tenant = n.tenant AND o.subject_target = n.target AND o.position >= {reading.From}
+                    AND o.position < n.position AND o.routing <> n.routing ORDER BY o.position LIMIT 1) IS NOT NULL
+            """;
+        SqlQuery<InboxRow> rows = transaction.Add(
+            $"SELECT {Columns(maxBytes)}, {followsOther} AS follows_other {first}",
+            row => Read(row, target) with { FollowsOtherRouting = row.Bool("follows_other") }
+        );
         SqlQuery<Subscriber>? subscriber = notice is null
             ? EventRouter.ReadSubscribers(transaction, tenant, target.Deployment)
             : null;
