@@ -147,7 +147,7 @@ internal sealed class GuardianActor : ReceiveActor
         var modules = new ModuleTemplates(node.Catalog, node.Session, node.Environment);
         VmActor.PartsFactory createParts = (activation, actor) =>
             new VmActor.Parts(
-                new ProgramStorage(activation, node.Session, node.Catalog, turns, node.Clock, node.Id),
+                new ProgramStorage(activation, node.Session, turns, node.Clock, node.Id),
                 new WorkerSeat(activation, node.Workers, _clients.Requests.Permits, actor),
                 new ProgramEffects(activation, settings, node.Tenants, outlets, () => HostCallsOf(activation, actor)),
                 new ProgramMemory(activation, node.Memory, node.Catalog, actor),

@@ -184,7 +184,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
         IActorRef sender = Sender;
         var done = new Acknowledgement(sender, request.ReplyWith(new Done()));
         if (request.Body is Evict or EvictDeleted)
-            _parts.Reconciler.NoteDeletion(request.LatestDeletion);
+            _parts.Reconciler.NoteDeletion(tenant, request.LatestDeletion);
         switch (request.Body)
         {
             case LargeBody large:
@@ -226,6 +226,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
                 _parts.Reconciler.ConfirmAsync().PipeTo(sender, success: () => done.Message);
                 break;
             case RefreshDeployment refresh:
+                _parts.Reconciler.NoteChange(tenant);
                 _machine.OnDeploymentsChanged(tenant);
                 OfferUpgrades([.. _programs.InstancesOf(tenant, refresh.Name)], request, sender);
                 break;

@@ -182,16 +182,17 @@ internal sealed class ProgramPlacer(
         // Even without a deployment, because a caller takes NotFound as proof that its call has not run.
         if (CheckDeletions(request, deletions) is { } outdated)
             return outdated;
-        string? hash = creation.Template
-            ?? (await catalog.FindLatestAsync(id.Tenant, id.Deployment).ConfigureAwait(false))?.Template.Hex;
-        if (hash is null)
+        DeploymentRecord? deployed = creation.Template is null
+            ? await catalog.FindLatestAsync(id.Tenant, id.Deployment).ConfigureAwait(false)
+            : null;
+        if ((creation.Template ?? deployed?.Template.Hex) is not { } hash)
         {
             return Fail(
                 FailureKind.NotFound,
                 $"There is no program '{id}', and no deployment '{id.Deployment}' to create it from. Deploy it first."
             );
         }
-        Template template = await catalog.GetTemplateAsync(tenant.Name, hash).ConfigureAwait(false);
+        Template template = await catalog.GetTemplateAsync(tenant.Name, hash, deployed?.Image).ConfigureAwait(false);
         if (template.ProgramKind == ProgramKind.OneShot && id.Key.Length > 0)
             return Fail(FailureKind.NotFound, $"There is no program '{id}'.");
         DeploymentRecord? latest = await FindLatestAsync(tenant, template).ConfigureAwait(false);
@@ -244,7 +245,7 @@ internal sealed class ProgramPlacer(
         try
         {
             Template template = await catalog
-                .GetTemplateAsync(tenant.Name, record.Origin.Template.Hex)
+                .GetTemplateAsync(tenant.Name, record.Origin.Template.Hex, record.Origin.Image)
                 .ConfigureAwait(false);
             DeploymentRecord? latest = await FindLatestAsync(tenant, template).ConfigureAwait(false);
             if (!await TryLoadImagesAsync(tenant, template, latest).ConfigureAwait(false))

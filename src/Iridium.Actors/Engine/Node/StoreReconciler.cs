@@ -39,7 +39,7 @@ internal sealed class StoreReconciler(
     {
         tenants[tenant].AnnouncedAt = Stopwatch.GetTimestamp();
         tenants[tenant].Supplied.Invalidate();
-        catalog.InvalidateDeployments();
+        tenants[tenant].Invalidate();
         return tenants.ReloadAsync(tenants[tenant]);
     }
 
@@ -52,11 +52,14 @@ internal sealed class StoreReconciler(
     }
 
     /// <summary>Notes an announced deletion, so that this node's next request is one for the successor.</summary>
-    public void NoteDeletion(long number)
+    public void NoteDeletion(string tenant, long number)
     {
         transmitter.LatestDeletion.Raise(number);
-        catalog.InvalidateDeployments();
+        NoteChange(tenant);
     }
+
+    /// <inheritdoc cref="Tenant.Invalidate"/>
+    public void NoteChange(string tenant) => tenants[tenant].Invalidate();
 
     /// <summary>Offers active programs the versions of their deployments.</summary>
     /// <returns>
@@ -65,13 +68,12 @@ internal sealed class StoreReconciler(
     /// </returns>
     public async Task<IResponse> OfferUpgradesAsync(ActiveProgram[] programs)
     {
-        catalog.InvalidateDeployments();
         try
         {
             foreach (var deployment in ByDeployment(programs).Where(group => group.Key.Name.Length > 0))
             {
                 (string tenant, string name) = deployment.Key;
-                // One read fills the cache for all.
+                // One read serves them all.
                 if (await catalog.FindLatestAsync(tenant, name).ConfigureAwait(false) is not null)
                     await OfferInTurnAsync(tenants[tenant], deployment).ConfigureAwait(false);
             }

@@ -379,7 +379,7 @@ internal sealed record DeploymentRecord(
     DateTimeOffset DeployedAt
 )
 {
-    /// <summary>The <see cref="Template.StoredHandlers"/> of a version that is added. It is not read back.</summary>
+    /// <summary>The <see cref="Template.StoredHandlers"/>. Only a <see cref="TenantView"/> reads them back.</summary>
     public string? Handlers { get; init; }
 
     /// <summary>The <see cref="Template.RecipeVersion"/> of a version that is added. It is not read back.</summary>

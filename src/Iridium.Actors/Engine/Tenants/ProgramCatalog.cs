@@ -7,7 +7,7 @@ using Iridium.Palladium.Code;
 namespace Iridium.Actors.Engine.Tenants;
 
 /// <summary>
-/// Caches what programs are made from: deployments, templates and images. It never decodes an image. It is thread-safe.
+/// Has what programs are made from: deployments, templates and images. It never decodes an image. It is thread-safe.
 /// </summary>
 internal sealed class ProgramCatalog(StoreSession session, TenantRegistry tenants, TimeProvider time)
 {
@@ -21,16 +21,12 @@ internal sealed class ProgramCatalog(StoreSession session, TenantRegistry tenant
     private readonly FairCache<Blob> _images = new(64 << 20, image => EntryBytes + image.Bytes.Length, time);
 
     private readonly FairCache<Template> _templates = new(16 << 20, SizeOf, time);
-    private readonly FairCache<KnownVersion> _deployments = new(16 << 20, _ => 2 * EntryBytes, time);
-    private long _generation;
-
-    private sealed record KnownVersion(DeploymentRecord Latest, (long Revision, long Generation) ReadAt);
 
     /// <summary>
     /// Returns what changes whenever a tenant or one of its deployments may have been changed or deleted.
     /// </summary>
     public (long Revision, long Invalidations) GenerationOf(string tenant) =>
-        (session.Revisions.Of(tenant), Volatile.Read(ref _generation));
+        (session.Revisions.Of(tenant), tenants[tenant].Invalidations);
 
     /// <summary>Returns an image if it is in memory: in the cache, or in use by one of a tenant's programs.</summary>
     public Blob? FindImage(string tenant, string hash) =>
@@ -55,13 +51,18 @@ internal sealed class ProgramCatalog(StoreSession session, TenantRegistry tenant
     }
 
     /// <remarks>The caller must not change the template.</remarks>
-    public ValueTask<Template> GetTemplateAsync(string tenant, string hash) =>
+    /// <param name="image">Its image, if that is needed next. Unless it is large, it comes with the same read.</param>
+    public ValueTask<Template> GetTemplateAsync(string tenant, string hash, BlobHash? image = null) =>
         _templates.GetOrAddAsync(tenant, hash, async key =>
         {
             ProgramStore store = await session.GetAsync().ConfigureAwait(false);
-            Template template = Template.Parser.ParseFrom(
-                await store.Blobs.GetAsync(tenant, new BlobHash(key)).ConfigureAwait(false)
-            );
+            BlobHash? missing = image is { } wanted && FindImage(tenant, wanted.Hex) is null ? wanted : null;
+            (byte[] stored, byte[]? code) = await store
+                .Blobs.GetAsync(tenant, new BlobHash(key), missing)
+                .ConfigureAwait(false);
+            if (code is not null)
+                Intern(tenant, new Blob(missing!.Value.Hex, code));
+            Template template = Template.Parser.ParseFrom(stored);
             template.Hash = key;
             return template;
         });
@@ -91,15 +92,14 @@ internal sealed class ProgramCatalog(StoreSession session, TenantRegistry tenant
     /// </summary>
     public async ValueTask<DeploymentRecord?> FindLatestAsync(string tenant, string name)
     {
-        // A read that was in flight during InvalidateDeployments must not be used after it.
-        (long, long) now = GenerationOf(tenant);
-        string key = $"{tenant}/{name}";
-        if (_deployments.Find(key) is { } known && known.ReadAt == now)
-            return known.Latest;
+        TenantView view = await tenants.GetViewAsync(tenant).ConfigureAwait(false);
+        if (view.Deployments.TryGetValue(name, out DeploymentRecord? known))
+            return known;
+        // A first version can be called before its announcement has arrived.
         ProgramStore store = await session.GetAsync().ConfigureAwait(false);
         DeploymentRecord? found = await store.Deployments.FindAsync(tenant, name).ConfigureAwait(false);
-        if (found is not null)
-            _deployments.Set(tenant, key, new KnownVersion(found, now));
+        if (found is not null && view.HasAllDeployments)
+            tenants[tenant].Invalidate();
         return found;
     }
 
@@ -131,8 +131,6 @@ internal sealed class ProgramCatalog(StoreSession session, TenantRegistry tenant
                     : null,
         };
     }
-
-    public void InvalidateDeployments() => Interlocked.Increment(ref _generation);
 
     public static DeploymentTrigger Describe(Handler handler) =>
         handler.Times switch

@@ -29,7 +29,8 @@ internal sealed class Tenant
     private readonly long _budgetBytes;
     private readonly Dictionary<string, (long Calls, long Fuel)> _unrecorded = [];
     private TenantLimits _configured = new();
-    private volatile Dictionary<string, DeploymentState> _states = [];
+    private volatile Reading? _reading;
+    private long _invalidations;
     private long _heldBytes;
 
     public Tenant(string name, IridiumOptions options, NodeEnvironment environment)
@@ -47,6 +48,11 @@ internal sealed class Tenant
         Memory.Limit = Limits.MaxMemoryBytes ?? long.MaxValue;
         ChooseWorkers();
     }
+
+    /// <param name="Revision">Its <see cref="Revisions.Of"/> before the read.</param>
+    /// <param name="Invalidations">Its <see cref="Tenant.Invalidations"/> before the read.</param>
+    /// <param name="At">When the read ended, in milliseconds of the node's monotonic clock.</param>
+    public sealed record Reading(TenantView View, long Revision, long Invalidations, long At);
 
     public string Name { get; }
 
@@ -151,19 +157,19 @@ internal sealed class Tenant
 
     public ActivityWindow Activity { get; } = new();
 
-    public SecretHosts SecretHosts { get; } = new();
+    public ConfirmedSecrets ConfirmedSecrets { get; } = new();
 
     /// <summary>Writes usage that no commit has. It is null for the owner of a worker that serves no tenant.</summary>
     public Func<DeploymentUsage, bool, Task>? UsageWriter { get; init; }
 
-    /// <summary>The store's revision at which the limits were read; null if they never were.</summary>
-    public long? Revision { get; set; }
+    /// <summary>What was last read of it; null if nothing has been.</summary>
+    public Reading? LastReading => _reading;
+
+    /// <summary>The number of calls of <see cref="Invalidate"/>.</summary>
+    public long Invalidations => Volatile.Read(ref _invalidations);
 
     /// <summary>When a change was last announced, as a timestamp of the stopwatch. Its revision comes later.</summary>
     public long AnnouncedAt { get; set; }
-
-    /// <summary>When the limits were read, in milliseconds of the node's monotonic clock.</summary>
-    public long LoadedAt { get; set; }
 
     /// <summary>
     /// Whether it has had a program on this node. Activations keep this object, so it must never be replaced then.
@@ -319,14 +325,19 @@ internal sealed class Tenant
         return neutral;
     }
 
-    public DeploymentState StateOf(string deployment) => _states.GetValueOrDefault(deployment);
+    public DeploymentState StateOf(string deployment) => _reading?.View.States.GetValueOrDefault(deployment) ?? default;
 
-    /// <param name="states">Those of its deployments that are not active.</param>
-    /// <returns>Whether any has changed.</returns>
-    public bool UpdateStates(Dictionary<string, DeploymentState> states)
+    /// <summary>Notes a change of its deployments that this node's revisions do not show yet.</summary>
+    public void Invalidate() => Interlocked.Increment(ref _invalidations);
+
+    /// <summary>Keeps a view whose settings <see cref="Update"/> has applied.</summary>
+    /// <returns>Whether the state of a deployment has changed.</returns>
+    public bool Keep(Reading reading)
     {
-        bool hasChanged = states.Count != _states.Count || states.Any(one => StateOf(one.Key) != one.Value);
-        _states = states;
+        Dictionary<string, DeploymentState> states = reading.View.States;
+        bool hasChanged =
+            states.Count != (_reading?.View.States.Count ?? 0) || states.Any(one => StateOf(one.Key) != one.Value);
+        _reading = reading;
         return hasChanged;
     }
 

@@ -16,8 +16,13 @@ internal sealed class TenantRegistry(
     ILogger logger
 )
 {
-    /// <summary>How old a tenant may be if it has a limit on stored bytes.</summary>
-    private const int MaxAgeMilliseconds = 1000;
+    /// <summary>How soon a node learns what the others have counted, if a tenant has a limit on stored bytes.</summary>
+    private const long MaxAgeMilliseconds = 1000;
+
+    /// <summary>The same if it has <see cref="AmpleRoom"/>. Otherwise each event of a quiet tenant would read it.</summary>
+    private const long MaxAgeWithRoomMilliseconds = 5 * TimeSpan.MillisecondsPerMinute;
+
+    private const long AmpleRoom = 256 << 20;
 
     /// <summary>
     /// Callers can name tenants that do not exist. Such a tenant is dropped after this many newer names.
@@ -49,7 +54,7 @@ internal sealed class TenantRegistry(
         Tenant tenant = this[name];
         if (!IsStale(tenant))
             return tenant;
-        if (tenant.Revision is null)
+        if (tenant.LastReading is null)
             await ReloadAsync(tenant, onlyIfStale: true).ConfigureAwait(false);
         else
             Refresh(tenant);
@@ -66,33 +71,33 @@ internal sealed class TenantRegistry(
             _ = ReloadAsync(tenant, onlyIfStale: true);
     }
 
+    /// <summary>Returns a tenant's view, unless this node knows of a change since it was read.</summary>
+    public TenantView? FindView(string name) =>
+        this[name] is var tenant ? FindView(tenant, tenant.Invalidations) : null;
+
+    /// <summary>Returns a view that has every change of which this node knows.</summary>
+    /// <exception cref="StoreUnavailableException">It must be read, and cannot be.</exception>
+    public async ValueTask<TenantView> GetViewAsync(string name)
+    {
+        Tenant tenant = this[name];
+        // Callers that wait together share a read, however often the tenant is invalidated meanwhile.
+        long invalidations = tenant.Invalidations;
+        if (FindView(tenant, invalidations) is { } known)
+            return known;
+        using var permit = await SemaphorePermit.TakeAsync(tenant.Loading, default).ConfigureAwait(false);
+        return FindView(tenant, invalidations) ?? await ReadAsync(tenant).ConfigureAwait(false);
+    }
+
     /// <returns>False if the store is unavailable.</returns>
     public async Task<bool> ReloadAsync(Tenant tenant, bool onlyIfStale = false)
     {
-        RequestMeter.Exempt();
         using var permit = await SemaphorePermit.TakeAsync(tenant.Loading, default).ConfigureAwait(false);
         try
         {
-            if (session.ReachableStore is not { } reachable)
+            if (session.ReachableStore is null)
                 return false;
-            if (onlyIfStale && !HasChanged(tenant) && !IsStale(tenant))
-                return true;
-            long revision = session.Revisions.Of(tenant.Name);
-            (TenantDescription? found, var states) = await session
-                .ReadAsync(store => store.Tenants.FindWithStatesAsync(tenant.Name), CancellationToken.None)
-                .ConfigureAwait(false);
-            bool hasChanged = tenant.Update(found);
-            hasChanged |= tenant.UpdateStates(states);
-            if (found is not null)
-            {
-                long? defaultLimit = Tenant.EffectiveLimitsOf(tenant.Name, new TenantLimits(), options).MaxStoredBytes;
-                tenant.Storage = reachable.Database.Storage[tenant.Name];
-                tenant.Storage.Observe(found.Usage, tenant.Limits, defaultLimit);
-            }
-            tenant.Revision = revision;
-            tenant.LoadedAt = environment.Milliseconds;
-            if (hasChanged)
-                system.EventStream.Publish(new Changed(tenant));
+            if (!onlyIfStale || HasChanged(tenant) || IsOld(tenant))
+                await ReadAsync(tenant).ConfigureAwait(false);
             return true;
         }
         catch (StoreUnavailableException)
@@ -153,7 +158,37 @@ internal sealed class TenantRegistry(
         }
     }
 
-    private bool HasChanged(Tenant tenant) => tenant.Revision != session.Revisions.Of(tenant.Name);
+    private bool HasChanged(Tenant tenant) => tenant.LastReading?.Revision != session.Revisions.Of(tenant.Name);
+
+    private TenantView? FindView(Tenant tenant, long invalidations) =>
+        tenant.LastReading is { } last
+        && last.Revision == session.Revisions.Of(tenant.Name)
+        && last.Invalidations >= invalidations
+            ? last.View
+            : null;
+
+    /// <summary>The caller holds <see cref="Tenant.Loading"/>.</summary>
+    private async Task<TenantView> ReadAsync(Tenant tenant)
+    {
+        RequestMeter.Exempt();
+        ProgramStore store = await session.GetAsync().ConfigureAwait(false);
+        (long revision, long invalidations) = (session.Revisions.Of(tenant.Name), tenant.Invalidations);
+        TenantView? current = FindView(tenant, invalidations);
+        TenantView view = await session
+            .ReadAsync(_ => TenantView.ReadAsync(store.Database, tenant.Name, current), CancellationToken.None)
+            .ConfigureAwait(false);
+        bool hasChanged = tenant.Update(view.Description);
+        if (view.Description is { } found)
+        {
+            long? defaultLimit = Tenant.EffectiveLimitsOf(tenant.Name, new TenantLimits(), options).MaxStoredBytes;
+            tenant.Storage = store.Database.Storage[tenant.Name];
+            tenant.Storage.Observe(found.Usage, tenant.Limits, defaultLimit);
+        }
+        hasChanged |= tenant.Keep(new(view, revision, invalidations, environment.Milliseconds));
+        if (hasChanged)
+            system.EventStream.Publish(new Changed(tenant));
+        return view;
+    }
 
     /// <remarks>An outage must not replace the outcome of the work.</remarks>
     private async Task WriteUsageAsync(string tenant, DeploymentUsage used, bool creates)
@@ -185,13 +220,14 @@ internal sealed class TenantRegistry(
         return tenant;
     }
 
-    private bool IsStale(Tenant tenant)
-    {
-        if (session.ReachableStore is null)
-            return false;
-        bool needsUsage = tenant.Limits.MaxStoredBytes is not null && IsOld(tenant);
-        return HasChanged(tenant) || needsUsage;
-    }
+    private bool IsStale(Tenant tenant) => session.ReachableStore is not null && (HasChanged(tenant) || IsOld(tenant));
 
-    private bool IsOld(Tenant tenant) => environment.Milliseconds - tenant.LoadedAt > MaxAgeMilliseconds;
+    private bool IsOld(Tenant tenant)
+    {
+        long? age = environment.Milliseconds - tenant.LastReading?.At;
+        if (age <= MaxAgeMilliseconds || tenant.Limits.MaxStoredBytes is not { } limit)
+            return false;
+        bool hasRoom = tenant.IsStored && limit - tenant.Storage?.Estimate.Stored > AmpleRoom;
+        return !hasRoom || age > MaxAgeWithRoomMilliseconds;
+    }
 }

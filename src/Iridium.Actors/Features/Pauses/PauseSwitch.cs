@@ -45,7 +45,7 @@ internal sealed class PauseSwitch(string tenant, ClientContext context, NodeServ
     {
         try
         {
-            node.Catalog.InvalidateDeployments();
+            node.Tenants[tenant].Invalidate();
             await _confirmation.WaitAsync(tenant, cancellationToken).ConfigureAwait(false);
         }
         finally

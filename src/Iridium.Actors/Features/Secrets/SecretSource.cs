@@ -59,17 +59,17 @@ internal sealed class SecretSource(NodeServices node, HostCallContext call, Canc
         return call.Charge(() => stored.Select(secret => Decrypt(secret, keys)).ToArray());
     }
 
-    /// <summary>Reads a secret, once all nodes search its host's responses; see <see cref="SecretHosts"/>.</summary>
+    /// <summary>Reads a secret, once all nodes search its host's responses.</summary>
     private async Task<StoredSecret?> FindConfirmedAsync(ProgramStore store, string name)
     {
-        SecretHosts hosts = node.Tenants[call.Tenant].SecretHosts;
+        ConfirmedSecrets confirmed = node.Tenants[call.Tenant].ConfirmedSecrets;
         // It is read again after the wait, during which it may have been deleted.
         while (await store.Secrets.FindAsync(call.Tenant, name).ConfigureAwait(false) is { } secret)
         {
-            if (hosts.IsConfirmed(secret))
+            if (confirmed.Contains(secret))
                 return secret;
             await new RevisionConfirmation(node, store).WaitAsync(call.Tenant, cancellationToken).ConfigureAwait(false);
-            hosts.Confirm(secret);
+            confirmed.Add(secret);
         }
         return null;
     }
@@ -79,13 +79,9 @@ internal sealed class SecretSource(NodeServices node, HostCallContext call, Canc
         // Nobody waits for the confirmation of a node without a lease.
         if (!node.Session.HasLease)
             return true;
-        SecretHosts hosts = node.Tenants[call.Tenant].SecretHosts;
-        long revision = node.Session.Revisions.Of(call.Tenant);
-        if (hosts.Contains(host, revision) is { } hasSecrets)
-            return hasSecrets;
-        var read = await ReadAsync(store => store.Secrets.ListHostsAsync(call.Tenant)).ConfigureAwait(false);
-        hosts.Set(read, revision);
-        return read.Contains(host);
+        TenantView view = node.Tenants.FindView(call.Tenant)
+            ?? await ReadAsync(_ => node.Tenants.GetViewAsync(call.Tenant).AsTask()).ConfigureAwait(false);
+        return view.SecretHosts.Contains(host);
     }
 
     private static OpenSecret Decrypt(StoredSecret stored, SecretKeys keys) =>

@@ -119,14 +119,6 @@ internal sealed class SecretTable(SqlDatabase database)
     public Task<IReadOnlyList<StoredSecret>> ListOfHostAsync(string tenant, string host) =>
         database.QueryAsync(tenant, $"{Select} WHERE t.name = {tenant} AND {IsOfHost(host)}", Read);
 
-    /// <summary>Lists the hosts that have secrets, as <see cref="ListOfHostAsync"/> takes them.</summary>
-    public Task<IReadOnlyList<string>> ListHostsAsync(string tenant) =>
-        database.QueryAsync(
-            tenant,
-            $"SELECT DISTINCT host FROM iridium_secret WHERE tenant = {TenantTable.RowOf(tenant)}",
-            row => NameOf(row.Text("host"))
-        );
-
     public Task<IReadOnlyList<StoredSecret>> ListEncryptedAsync(string tenant) =>
         database.QueryAsync(tenant, $"{Select} WHERE t.name = {tenant} ORDER BY s.name", Read);
 
@@ -224,7 +216,7 @@ internal sealed class SecretTable(SqlDatabase database)
             """
         );
 
-    private static string NameOf(string host) => host.Split(':')[0].ToLowerInvariant();
+    public static string NameOf(string host) => host.Split(':')[0].ToLowerInvariant();
 
     private static ValueTask<long> CountAsync(SqlTransaction transaction, long tenant) =>
         transaction.FindAsync<long>($"SELECT COUNT(*) FROM iridium_secret WHERE tenant = {tenant}");

@@ -9,7 +9,6 @@ namespace Iridium.Actors.Engine.Activations;
 internal sealed class ProgramStorage(
     Activation activation,
     StoreSession session,
-    ProgramCatalog catalog,
     ProbationTurns turns,
     ClusterClock clock,
     long nodeId
@@ -123,7 +122,7 @@ internal sealed class ProgramStorage(
             CommitOutcome outcome = await CommitAsync(commit).ConfigureAwait(false);
             // A first commit is fenced if the program's deployment has been deleted or replaced.
             if (outcome == CommitOutcome.Fenced && commit.Kind != CommitKind.Append)
-                catalog.InvalidateDeployments();
+                activation.Tenant.Invalidate();
             return outcome;
         }
         catch (Exception)

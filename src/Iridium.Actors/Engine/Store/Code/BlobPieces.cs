@@ -15,7 +15,13 @@ internal static class BlobPieces
     /// <summary>At most 2 MiB. All deploys wait for such a transaction, and on SQLite all commits do.</summary>
     private const int PiecesPerTransaction = 16;
 
+    /// <summary>At most 8 MiB, and usually a fifth of that.</summary>
+    private const int PiecesPerRead = 64;
+
     public readonly record struct Piece(int Place, BlobHash Hash, ReadOnlyMemory<byte> Data);
+
+    /// <param name="Place">Null if the blob's own row has its data.</param>
+    private sealed record StoredPiece(string Whole, long? Place, byte[] Data);
 
     private static SqlText OfBlob(string hash) => $"SELECT piece FROM iridium_blob_piece WHERE whole = {hash}";
 
@@ -69,22 +75,49 @@ internal static class BlobPieces
         }
     }
 
-    /// <summary>Joins the pieces that the store has. The caller checks the result's hash.</summary>
-    public static async Task<byte[]> GetAsync(SqlDatabase database, SqlAccount account, BlobHash hash)
+    /// <summary>Reads a blob, whether or not it has pieces. The caller checks its hash.</summary>
+    /// <param name="extra">Another one for the first statement, unless it has more than half a page.</param>
+    /// <returns>Null for each that has no row.</returns>
+    public static async Task<(byte[]? Blob, byte[]? Extra)> GetAsync(
+        SqlDatabase database,
+        SqlAccount account,
+        BlobHash hash,
+        BlobHash? extra = null
+    )
     {
-        IReadOnlyList<byte[]> pieces = await database
-            .QueryAsync<byte[]>(
-                account,
-                $"""
-                SELECT p.data FROM iridium_blob_piece l JOIN iridium_blob p ON p.hash = l.piece AND p.data IS NOT NULL
-                WHERE l.whole = {hash.Hex} ORDER BY l.place
-                """
-            )
-            .ConfigureAwait(false);
-        var whole = new MemoryStream(pieces.Sum(piece => piece.Length));
-        foreach (byte[] piece in pieces)
-            whole.Write(piece);
-        return whole.GetBuffer();
+        List<StoredPiece> pieces = [];
+        for (int from = 0; from == 0 || pieces.Exists(one => one.Place == from - 1); from += PiecesPerRead)
+        {
+            string? other = from == 0 ? extra?.Hex : null;
+            SqlText query = $"""
+                {SelectPage(hash.Hex, from)} UNION ALL {SelectPage(other, from)} AND NOT EXISTS (
+                    SELECT 1 FROM iridium_blob_piece WHERE whole = {other} AND place = {PiecesPerRead / 2:literal})
+                """;
+            pieces.AddRange(await database.QueryByKeysAsync(account, query, ToPiece).ConfigureAwait(false));
+        }
+        return (Join(pieces, hash), Join(pieces, extra));
+
+        static StoredPiece ToPiece(SqlRow row) =>
+            new(row.Text("hash"), row.LongOrNull("place"), row.BytesOrNull("data") ?? []);
+    }
+
+    private static SqlText SelectPage(string? whole, int from) =>
+        $"""
+            SELECT b.hash, l.place, COALESCE(b.data, (SELECT data FROM iridium_blob WHERE hash = l.piece)) AS data
+            FROM iridium_blob b LEFT JOIN iridium_blob_piece l
+                ON l.whole = {whole} AND l.place >= {from} AND l.place < {from + PiecesPerRead} AND b.data IS NULL
+            WHERE b.hash = {whole}
+            """;
+
+    private static byte[]? Join(List<StoredPiece> pieces, BlobHash? whole)
+    {
+        StoredPiece[] own = [.. pieces.Where(one => one.Whole == whole?.Hex).OrderBy(one => one.Place)];
+        if (own.Length <= 1)
+            return own.FirstOrDefault()?.Data;
+        var joined = new MemoryStream(own.Sum(one => one.Data.Length));
+        foreach (StoredPiece piece in own)
+            joined.Write(piece.Data);
+        return joined.GetBuffer();
     }
 
     /// <summary>

@@ -167,11 +167,15 @@ internal sealed class BlobTable(SqlDatabase database)
             """
         );
 
-    public async Task<byte[]> GetAsync(string tenant, BlobHash hash)
+    public async Task<byte[]> GetAsync(string tenant, BlobHash hash) =>
+        (await GetAsync(tenant, hash, extra: null).ConfigureAwait(false)).Blob;
+
+    /// <param name="extra">Another blob for the same statement. It is left out if it is large or damaged.</param>
+    public async Task<(byte[] Blob, byte[]? Extra)> GetAsync(string tenant, BlobHash hash, BlobHash? extra)
     {
-        byte[]? blob = await ReadAsync(tenant, hash).ConfigureAwait(false);
+        (byte[]? blob, byte[]? other) = await BlobPieces.GetAsync(database, tenant, hash, extra).ConfigureAwait(false);
         return blob is not null && BlobHash.Of(blob) == hash
-            ? blob
+            ? (blob, other is not null && BlobHash.Of(other) == extra ? other : null)
             : throw new StoreDamagedException(
                 $"The code {hash.Hex} is {(blob is null ? "missing from" : "corrupt in")} the store. "
                     + "Deploying the same source again replaces it. "
@@ -191,9 +195,8 @@ internal sealed class BlobTable(SqlDatabase database)
             .ConfigureAwait(false);
         foreach ((BlobHash hash, byte[]? data) in rows)
         {
-            byte[] blob = data
-                ?? await BlobPieces.GetAsync(database, NodeTask.Administration, hash).ConfigureAwait(false);
-            if (BlobHash.Of(blob) == hash)
+            byte[]? blob = data ?? await ReadAsync(NodeTask.Administration, hash).ConfigureAwait(false);
+            if (blob is not null && BlobHash.Of(blob) == hash)
                 yield return (hash, blob);
         }
     }
@@ -222,15 +225,8 @@ internal sealed class BlobTable(SqlDatabase database)
             """
         );
 
-    private async Task<byte[]?> ReadAsync(string tenant, BlobHash hash)
-    {
-        IReadOnlyList<byte[]?> rows = await database
-            .QueryAsync<byte[]?>(tenant, $"SELECT data FROM iridium_blob WHERE hash = {hash.Hex}")
-            .ConfigureAwait(false);
-        return rows is [var data]
-            ? data ?? await BlobPieces.GetAsync(database, tenant, hash).ConfigureAwait(false)
-            : null;
-    }
+    private async Task<byte[]?> ReadAsync(SqlAccount account, BlobHash hash) =>
+        (await BlobPieces.GetAsync(database, account, hash).ConfigureAwait(false)).Blob;
 
     /// <summary>
     /// Returns whether the store keeps a template and its image because a tenant has deployed or run them.

@@ -106,7 +106,11 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     ) =>
         ReadAsync(
             account,
-            read => ValueTask.FromResult(Array.ConvertAll(items, item => query(read, item))),
+            read =>
+            {
+                read.KeepPlans();
+                return ValueTask.FromResult(Array.ConvertAll(items, item => query(read, item)));
+            },
             items,
             operation
         );
@@ -123,6 +127,23 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     ) =>
         await ReadAsync(account, transaction => ValueTask.FromResult(transaction.Add(sql, map).Rows), sql, operation)
             .ConfigureAwait(false);
+
+    /// <summary>Runs a frequent query; see <see cref="SqlTransaction.KeepPlans"/>.</summary>
+    public Task<List<T>> QueryByKeysAsync<T>(
+        SqlAccount account,
+        SqlText sql,
+        Func<SqlRow, T> map,
+        [CallerMemberName] string operation = ""
+    )
+    {
+        return ReadAsync(account, Read, sql, operation);
+
+        ValueTask<List<T>> Read(SqlTransaction transaction)
+        {
+            transaction.KeepPlans();
+            return new(transaction.Add(sql, map).Rows);
+        }
+    }
 
     /// <summary>Runs a query whose rows <see cref="SqlRow.As"/> can read.</summary>
     public Task<IReadOnlyList<T>> QueryAsync<T>(

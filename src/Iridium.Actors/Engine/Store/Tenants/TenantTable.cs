@@ -38,7 +38,7 @@ internal sealed class TenantTable(SqlDatabase database)
 
     private static readonly SqlText Programs = $"(SELECT CAST(COALESCE(SUM(u.programs), 0) AS BIGINT) {OfTenant})";
 
-    private static readonly SqlText Select = $"""
+    public static readonly SqlText Select = $"""
         SELECT name, max_stored_bytes, max_program_memory_bytes, max_memory_bytes, max_fuel_per_call,
             max_fuel_per_second, max_calls_per_second, max_concurrent_host_calls, max_concurrent_jobs,
             {Programs} AS programs,
@@ -68,23 +68,6 @@ internal sealed class TenantTable(SqlDatabase database)
 
     public Task<TenantDescription?> FindAsync(string tenant) =>
         database.FindAsync(NodeTask.Settings, $"{Select} WHERE name = {tenant} AND NOT is_provisional", Read);
-
-    /// <summary>Also reads the deployments that are not active, in the same statement.</summary>
-    public async Task<(TenantDescription?, Dictionary<string, DeploymentState>)> FindWithStatesAsync(string tenant)
-    {
-        SqlText query = $"""
-            SELECT t.*, z.deployment, {DeploymentStates.OfPause} AS deployment_state
-            FROM ({Select} WHERE name = {tenant} LIMIT 1) t
-            LEFT JOIN iridium_pause z ON z.tenant = {IdOf(tenant)} AND z.scope = 'deployment'
-            """;
-        IReadOnlyList<(TenantDescription Tenant, string? Name, DeploymentState State)> rows = await database
-            .QueryAsync(NodeTask.Settings, query, row =>
-                (Read(row), row.TextOrNull("deployment"), DeploymentStates.Read(row))
-            )
-            .ConfigureAwait(false);
-        var states = rows.Where(row => row.Name is not null).ToDictionary(row => row.Name!, row => row.State);
-        return (rows is [var first, ..] ? first.Tenant : null, states);
-    }
 
     public Task<IReadOnlyList<TenantDescription>> ListAsync(string? after, int limit) =>
         database.QueryAsync(
@@ -231,7 +214,7 @@ internal sealed class TenantTable(SqlDatabase database)
             """
         );
 
-    private static TenantDescription Read(SqlRow row) =>
+    public static TenantDescription Read(SqlRow row) =>
         new()
         {
             Name = row.Text("name"),

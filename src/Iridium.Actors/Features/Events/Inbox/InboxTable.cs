@@ -249,7 +249,7 @@ internal sealed class InboxTable(SqlDatabase database)
         foreach (SqlText rows in housekeeping ?? [])
             query = $"{query} {Or(DueWork.Housekeeping, rows)}";
         IReadOnlyList<(InboxRange? Range, DueWork Work)> found = await database
-            .QueryAsync(NodeTask.Polling, query, row => (ToRange(row), (DueWork)row.Int("work")))
+            .QueryByKeysAsync(NodeTask.Polling, query, row => (ToRange(row), (DueWork)row.Int("work")))
             .ConfigureAwait(false);
         InboxRange[] ranges = [.. found.Select(one => one.Range).OfType<InboxRange>()];
         return (ranges, found.Aggregate(DueWork.None, (all, one) => all | one.Work));

@@ -1,0 +1,113 @@
+using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Pauses;
+using Iridium.Actors.Features.Secrets;
+
+namespace Iridium.Actors.Engine.Store;
+
+/// <summary>All that a node must know of a tenant to run its code, from one snapshot of the store.</summary>
+/// <remarks>Each change of these facts, except for the usage, advances the store's <see cref="Revisions"/>.</remarks>
+internal sealed record TenantView
+{
+    /// <summary>Bounds the read, and what a node keeps for a tenant. Further deployments are read at each use.</summary>
+    public const int MaxDeployments = 1000;
+
+    /// <summary>Null if the store does not know the tenant.</summary>
+    public TenantDescription? Description { get; init; }
+
+    /// <summary>Those of its deployments that are not active.</summary>
+    public Dictionary<string, DeploymentState> States { get; init; } = [];
+
+    /// <summary>The latest version of each deployment, with its handlers and without its schedules.</summary>
+    public Dictionary<string, DeploymentRecord> Deployments { get; init; } = [];
+
+    /// <summary>The hosts for which it has secrets, as <see cref="SecretTable.ListOfHostAsync"/> takes them.</summary>
+    public HashSet<string> SecretHosts { get; init; } = [];
+
+    /// <summary>The store's revision in that snapshot.</summary>
+    public long Revision { get; init; }
+
+    /// <summary>The <see cref="SqlDatabase.Generation"/> before it was read.</summary>
+    public long Generation { get; init; }
+
+    public bool HasAllDeployments => Deployments.Count < MaxDeployments;
+
+    /// <summary>Reads a view in one round trip.</summary>
+    /// <param name="current">A view whose deployments are known to be current, and are not read again.</param>
+    public static async Task<TenantView> ReadAsync(SqlDatabase database, string tenant, TenantView? current)
+    {
+        long generation = database.Generation;
+        var (settings, rows) = await database
+            .ReadAsync(NodeTask.Settings, Read, tenant, nameof(TenantView))
+            .ConfigureAwait(false);
+        if (settings.Rows is not [var view])
+            return new TenantView();
+        if (rows is null)
+            return current! with { Description = view.Description };
+        var states = rows.Rows.Where(row => row.Latest is null).ToDictionary(row => row.Name, row => row.State);
+        return view with
+        {
+            Generation = generation,
+            States = states,
+            Deployments = rows
+                .Rows.Where(row => row.Latest is not null)
+                .ToDictionary(row => row.Name, row => row.Latest! with { State = states.GetValueOrDefault(row.Name) }),
+        };
+
+        ValueTask<(SqlQuery<TenantView>, SqlQuery<Row>?)> Read(SqlTransaction transaction)
+        {
+            transaction.KeepPlans();
+            bool isKnown = current?.Description is not null;
+            return new((ReadSettings(transaction, tenant), isKnown ? null : ReadDeployments(transaction, tenant)));
+        }
+    }
+
+    private static SqlQuery<TenantView> ReadSettings(SqlTransaction transaction, string tenant) =>
+        transaction.Add(
+            $"""
+            SELECT t.*, {Revisions.Current} AS revision, (SELECT string_agg(host, ' ') FROM (
+                SELECT DISTINCT host FROM iridium_secret WHERE tenant = {TenantTable.RowOf(tenant)}) s) AS hosts
+            FROM ({TenantTable.Select} WHERE name = {tenant}) t
+            """,
+            row => new TenantView
+            {
+                Description = TenantTable.Read(row),
+                Revision = row.Long("revision"),
+                SecretHosts = [.. row.TextOrNull("hosts")?.Split(' ').Select(SecretTable.NameOf) ?? []],
+            }
+        );
+
+    /// <summary>Adds a query for the latest versions, and for all pauses, which apply beyond their limit too.</summary>
+    private static SqlQuery<Row> ReadDeployments(SqlTransaction transaction, string tenant) =>
+        transaction.Add(
+            $"""
+            SELECT * FROM (
+                SELECT name, version, template, image, deployed_at, handlers, {PauseTable.OfVersion} AS transfer,
+                    CAST(NULL AS TEXT) AS deployment_state
+                FROM iridium_deployment d WHERE tenant = {TenantTable.IdOf(tenant)} AND version = (
+                    SELECT MAX(v.version) FROM iridium_deployment v WHERE v.tenant = d.tenant AND v.name = d.name)
+                ORDER BY name LIMIT {MaxDeployments:literal}) latest
+            UNION ALL SELECT z.deployment, NULL, NULL, NULL, NULL, NULL, NULL, {DeploymentStates.OfPause}
+            FROM iridium_pause z WHERE z.tenant = {TenantTable.IdOf(tenant)} AND z.scope = 'deployment'
+            """,
+            row => new Row(row.Text("name"), ToVersion(row, tenant), DeploymentStates.Read(row))
+        );
+
+    private static DeploymentRecord? ToVersion(SqlRow row, string tenant) =>
+        row.LongOrNull("version") is { } version
+            ? new(
+                tenant,
+                row.Text("name"),
+                (int)version,
+                new BlobHash(row.Text("template")),
+                new BlobHash(row.Text("image")),
+                row.Time("deployed_at")
+            )
+            {
+                Handlers = row.TextOrNull("handlers"),
+                IsSuspended = row.LongOrNull("transfer") is not null,
+            }
+            : null;
+
+    /// <summary>Either the latest version of a deployment, or its pause.</summary>
+    private sealed record Row(string Name, DeploymentRecord? Latest, DeploymentState State);
+}
