@@ -289,7 +289,7 @@ public sealed record RequestUsage
     /// <summary>The CPU time of the nodes' own processes. That of workers is not included.</summary>
     public double CpuSeconds { get; init; }
 
-    /// <summary>The duration of the requests' reads of the store.</summary>
+    /// <summary>The duration of the reads of the store for the tenant, including those for its programs.</summary>
     public double StoreSeconds { get; init; }
 
     /// <summary>The memory that large bodies, and responses that wait for their clients, hold now.</summary>

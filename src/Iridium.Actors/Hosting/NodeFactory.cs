@@ -111,6 +111,7 @@ internal sealed class NodeFactory(ClientContext clients, ILogger logger, IServic
         );
         IServiceProvider parts = AddParts(Configure(cluster, store).AddSingleton(system)).BuildServiceProvider();
         NodeServices node = parts.GetRequiredService<NodeServices>();
+        store?.Database.CountRead = node.Tenants.CountRead;
         system.ActorOf(Props.Create(() => new GuardianActor(node, parts, clients)), ClusterMembership.GuardianName);
         return node;
     }

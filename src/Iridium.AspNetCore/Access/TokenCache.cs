@@ -79,7 +79,6 @@ internal sealed class TokenCache(IServiceProvider services, TimeProvider? time =
     /// <param name="key">A secret or an id. No id begins as a secret does.</param>
     private async ValueTask<AccessToken?> FindAsync(string key, TokenReader read)
     {
-        RequestMeter.Exempt();
         Entry<AccessToken?>? known = _valid.GetValueOrDefault(key);
         Entry<AccessToken?> entry = await RefreshAsync(known, cancellation =>
             known is null ? LookUpAsync(key, read, cancellation) : read(key, cancellation)

@@ -10,6 +10,9 @@ public sealed class ManagedDatabaseTests : StoreTest
 {
     private const string Counter = "count = 0\ndef add():\n    global count\n    count += 1\n    return count";
 
+    /// <summary>An account whose transactions reach the pool of connections without waiting for turns.</summary>
+    private static readonly string[] Shared = [Tenant];
+
     private string Role => Database.Schema;
 
     [PostgreSqlFact]
@@ -72,9 +75,7 @@ public sealed class ManagedDatabaseTests : StoreTest
         int running = 0;
         Task<int>[] slow =
         [
-            .. Enumerable
-                .Range(0, 20)
-                .Select(_ => store.Database.WriteAsync(ProgramId.DefaultTenant, "slow", HoldAsync)),
+            .. Enumerable.Range(0, 20).Select(_ => store.Database.WriteAsync(Shared, "slow", HoldAsync)),
         ];
         await TestNode.Until(() => Volatile.Read(ref running) == 2);
 
@@ -285,8 +286,8 @@ public sealed class ManagedDatabaseTests : StoreTest
                 (index % 10) switch
                 {
                     0 => store.Leases.ReturnAsync(node: index),
-                    < 5 => store.Database.ExecuteAsync(ProgramId.DefaultTenant, "burst", $"SELECT pg_sleep(0.005)"),
-                    _ => store.Database.QueryAsync(ProgramId.DefaultTenant, $"SELECT pg_sleep(0.005)", _ => true),
+                    < 5 => store.Database.ExecuteAsync(Shared, "burst", $"SELECT pg_sleep(0.005)"),
+                    _ => store.Database.QueryAsync(Shared, $"SELECT pg_sleep(0.005)", _ => true),
                 }
             );
         await Task.WhenAll(work);

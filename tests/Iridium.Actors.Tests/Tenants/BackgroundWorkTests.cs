@@ -97,33 +97,6 @@ public sealed class BackgroundWorkTests
     }
 
     [Fact]
-    public async Task A_tenants_changes_wait_for_each_other_and_not_before_those_of_another_tenant()
-    {
-        using var store = new TestStore();
-        await using TestNode node = await TestNode.StartAsync(store.Location);
-        await node.Cluster.WaitUntilReadyAsync();
-        SqlDatabase database = node.Services.Session.Store!.Database;
-        using var open = new ManualResetEventSlim();
-        ConcurrentQueue<string> order = [];
-
-        Task flood = Task.WhenAll(Enumerable.Range(0, 50).Select(_ => WriteAsync("evil")));
-        Task other = WriteAsync("good");
-        open.Set();
-        await Task.WhenAll(flood, other).WaitAsync(TestNode.Patience);
-
-        Assert.InRange(order.ToList().IndexOf("good"), 0, 25);
-
-        Task WriteAsync(string tenant) =>
-            node.Client.Context.Requests.RunInBackgroundAsync(node.Services.Tenants[tenant].Requests, () =>
-                database.WriteAsync(tenant, "test", _ =>
-                {
-                    order.Enqueue(tenant);
-                    return ValueTask.FromResult(TestStore.IsPostgreSql || open.Wait(TestNode.Patience));
-                })
-            );
-    }
-
-    [Fact]
     public async Task A_tenants_burst_of_lookups_delays_another_tenants_by_one_batch()
     {
         var open = new TaskCompletionSource();
@@ -188,8 +161,6 @@ public sealed class BackgroundWorkTests
         public int Waiting => _node.WaitingOf(_party) - Own;
 
         private int Own => _permits.Count(permit => permit.Waiter is not null);
-
-        public override Task<T> ReadAsync<T>(Func<Task<T>> read, int readers, TimeSpan timeout) => read();
 
         public override Task TakePermitAsync() => Task.CompletedTask;
 

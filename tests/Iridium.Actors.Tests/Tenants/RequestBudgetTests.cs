@@ -96,33 +96,6 @@ public sealed class RequestBudgetTests
     }
 
     [Fact]
-    public async Task A_tenant_gets_half_of_the_readers_and_pays_for_their_time()
-    {
-        var slow = new TaskCompletionSource<int>();
-        int started = 0;
-
-        Task<int>[] reads = [ReadAsync("noisy"), ReadAsync("noisy"), ReadAsync("noisy"), ReadAsync("quiet")];
-
-        Assert.Equal(2, started);
-        _time.Advance(TimeSpan.FromMilliseconds(100));
-        slow.SetResult(0);
-        await Task.WhenAll(reads).WaitAsync(Patience);
-        Assert.Equal(0.1, AccountOf("noisy").Usage.StoreSeconds, precision: 6);
-
-        Task<int> ReadAsync(string tenant) =>
-            Admit(tenant)
-                .ReadAsync(
-                    () =>
-                    {
-                        Interlocked.Increment(ref started);
-                        return slow.Task;
-                    },
-                    readers: 2,
-                    Patience
-                );
-    }
-
-    [Fact]
     public async Task Work_on_other_threads_is_charged_until_the_request_has_ended()
     {
         RequestTicket ticket = Admit("acme");

@@ -90,8 +90,6 @@ public sealed class RequestPermitsTests
 
     private sealed class Meter : RequestMeter
     {
-        public override Task<T> ReadAsync<T>(Func<Task<T>> read, int readers, TimeSpan timeout) => read();
-
         public override Task TakePermitAsync() => Task.CompletedTask;
 
         public override void ReleasePermit() { }

@@ -81,6 +81,7 @@ internal sealed class NodeProcess : IAsyncDisposable
         foreach (
             string variable in start
                 .Environment.Keys.Where(k => k.StartsWith("IRIDIUM_", StringComparison.Ordinal))
+                .Except([Iridium.Tests.TransactionBoundAttribute.Variable])
                 .ToArray()
         )
             start.Environment.Remove(variable);

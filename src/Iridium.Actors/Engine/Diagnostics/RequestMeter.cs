@@ -36,22 +36,6 @@ internal abstract class RequestMeter
 
     protected bool HasEnded => _hasEnded;
 
-    /// <summary>
-    /// Exempts the rest of the calling async method. A tenant must not be able to delay, with its own reads, the one
-    /// that finds that it is suspended or its token revoked.
-    /// </summary>
-    public static void Exempt() => Ambient.Value = null;
-
-    /// <summary>Runs a read of the store among its tenant's, and charges its duration.</summary>
-    /// <param name="readers">The number of reads that the store runs at once.</param>
-    /// <exception cref="OperationCanceledException">The read did not start within the timeout.</exception>
-    public abstract Task<T> ReadAsync<T>(Func<Task<T>> read, int readers, TimeSpan timeout);
-
-    /// <summary>Runs a write transaction among its tenant's.</summary>
-    /// <param name="lanes">The number of commits that the store writes at once.</param>
-    /// <exception cref="OperationCanceledException">The transaction did not start within the timeout.</exception>
-    public virtual Task<T> WriteAsync<T>(Func<Task<T>> write, int lanes, TimeSpan timeout) => write();
-
     /// <summary>Completes when the request has a permit, which lasts until it ends or waits.</summary>
     public abstract Task TakePermitAsync();
 

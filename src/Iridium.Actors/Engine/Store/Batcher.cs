@@ -48,8 +48,6 @@ internal sealed class Batcher<TItem, TResult>(
 
     private async Task RunLaneAsync()
     {
-        // A lane serves all tenants, so it must not wait for the permits of the one that has started it.
-        RequestMeter.Exempt();
         while (TakeBatchOrFreeLane() is { } batch)
             await RunBatchAsync(batch).ConfigureAwait(false);
     }

@@ -19,8 +19,6 @@ internal sealed class RequestAccount(string tenant)
 
     private readonly Lock _lock = new();
     private RequestUsage _usage = new();
-    private SemaphoreSlim? _reads;
-    private SemaphoreSlim? _writes;
     private ConcurrencyLimiter? _costly;
     private long _requests;
     private long _cpuTicks;
@@ -73,12 +71,6 @@ internal sealed class RequestAccount(string tenant)
             CpuSeconds = TimeSpan.FromTicks(Volatile.Read(ref _cpuTicks)).TotalSeconds,
             BufferedBytes = Bytes,
         };
-
-    /// <summary>Returns the permits for its reads of the store. The first call decides their number.</summary>
-    public SemaphoreSlim Reads(int permits) => LazyInitializer.EnsureInitialized(ref _reads, () => new(permits));
-
-    /// <summary>Returns the permits for its write transactions. The first call decides their number.</summary>
-    public SemaphoreSlim Writes(int permits) => LazyInitializer.EnsureInitialized(ref _writes, () => new(permits));
 
     public void CountRequest() => Interlocked.Increment(ref _requests);
 

@@ -78,7 +78,11 @@ internal sealed class RequestPermits(TimeProvider time, int cores)
                 _waiting.Add(party, permit, permit.NextWeight);
             permit.Waiter = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             if (!_isExpiring)
-                _ = ExpireWhileAnyWaitsAsync();
+            {
+                // In the context of a request, the loop would always find that request running on a thread.
+                using (ExecutionContext.SuppressFlow())
+                    _ = ExpireWhileAnyWaitsAsync();
+            }
             return permit.Waiter.Task;
         }
     }
@@ -167,7 +171,6 @@ internal sealed class RequestPermits(TimeProvider time, int cores)
 
     private async Task ExpireWhileAnyWaitsAsync()
     {
-        RequestMeter.Exempt();
         _isExpiring = true;
         for (bool continues = true; continues; )
         {

@@ -53,33 +53,6 @@ internal sealed class RequestTicket(RequestBudget budget, RequestAccount account
     /// <inheritdoc cref="RequestAccount.IsFull"/>
     public void NoteFull() => budget.NoteFull(account);
 
-    /// <remarks>A tenant gets half of the store's readers.</remarks>
-    public override async Task<T> ReadAsync<T>(Func<Task<T>> read, int readers, TimeSpan timeout)
-    {
-        SemaphoreSlim reads = account.Reads(permits: Math.Max(1, readers / 2));
-        using var late = new CancellationTokenSource(timeout, budget.Time);
-        using var permit = await SemaphorePermit.TakeAsync(reads, late.Token).ConfigureAwait(false);
-        long began = budget.Time.GetTimestamp();
-        Task<T> reading = read();
-        await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        TimeSpan duration = budget.Time.GetElapsedTime(began);
-        account.CountRead(duration);
-        Party.Spend(duration);
-        return await reading.ConfigureAwait(false);
-    }
-
-    /// <remarks>
-    /// A permit is released when its request waits, so permits alone would let a flood of changes queue hundreds of
-    /// transactions before another tenant's commit: at SQLite's one writer, or for PostgreSQL's connections.
-    /// </remarks>
-    public override async Task<T> WriteAsync<T>(Func<Task<T>> write, int lanes, TimeSpan timeout)
-    {
-        SemaphoreSlim writes = account.Writes(permits: Math.Max(1, lanes / 2));
-        using var late = new CancellationTokenSource(timeout, budget.Time);
-        using var permit = await SemaphorePermit.TakeAsync(writes, late.Token).ConfigureAwait(false);
-        return await write().ConfigureAwait(false);
-    }
-
     public void Dispose()
     {
         End();

@@ -158,6 +158,10 @@ internal sealed class TenantRegistry(
         }
     }
 
+    /// <summary>Adds the duration of a read of the store to a tenant's figures, if the node knows the tenant.</summary>
+    public void CountRead(string name, TimeSpan duration) =>
+        _tenants.GetValueOrDefault(name)?.Requests.CountRead(duration);
+
     private bool HasChanged(Tenant tenant) => tenant.LastReading?.Revision != session.Revisions.Of(tenant.Name);
 
     private TenantView? FindView(Tenant tenant, long invalidations) =>
@@ -170,7 +174,6 @@ internal sealed class TenantRegistry(
     /// <summary>The caller holds <see cref="Tenant.Loading"/>.</summary>
     private async Task<TenantView> ReadAsync(Tenant tenant)
     {
-        RequestMeter.Exempt();
         ProgramStore store = await session.GetAsync().ConfigureAwait(false);
         (long revision, long invalidations) = (session.Revisions.Of(tenant.Name), tenant.Invalidations);
         TenantView? current = FindView(tenant, invalidations);

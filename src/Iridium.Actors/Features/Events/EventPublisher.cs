@@ -111,8 +111,6 @@ internal sealed class EventPublisher(
 
     private async Task DrainAsync(string tenant)
     {
-        // The request that has started this must not wait for its permits on behalf of the later ones.
-        RequestMeter.Exempt();
         while (NextBatch(tenant) is [_, ..] batch)
         {
             try

@@ -66,7 +66,7 @@ internal sealed class DeploymentStates(SqlDatabase database)
     /// <returns>False also if the deployment has been deleted, or is still being disabled.</returns>
     /// <exception cref="ProgramSuspendedException">The tenant has been moved.</exception>
     public Task<bool> TrySetAsync(DeploymentRecord seen, DeploymentState state, DateTimeOffset now) =>
-        database.WriteAsync(NodeTask.Settings, "suspend", async transaction =>
+        database.WriteAsync(seen.Tenant, "suspend", async transaction =>
         {
             if (state == DeploymentState.Active)
                 PauseTable.Unpark(transaction, TenantTable.IdOf(seen.Tenant), seen.Name);

@@ -250,7 +250,6 @@ internal sealed class IridiumWebhooks(ClientContext context)
     /// <remarks>Activity only informs, so what cannot be written is dropped.</remarks>
     private async Task SaveAsync(TimeSpan delay)
     {
-        RequestMeter.Exempt();
         await Task.Delay(delay).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         using var permit = await SemaphorePermit.TakeAsync(_saving, default).ConfigureAwait(false);
         try

@@ -184,11 +184,14 @@ public sealed class ChargingTests
     public Task A_list_is_charged_for_its_time_and_its_reads() =>
         new TestApplication().RunAsync(async app =>
         {
-            Assert.Equal(new RequestUsage(), await UsageAsync(app));
+            RequestUsage before = await UsageAsync(app);
+            Assert.Equal(new RequestUsage { StoreSeconds = before.StoreSeconds }, before);
 
             (await app.SendAsync("GET /programs")).Is(200);
 
-            Assert.True(await UsageAsync(app) is { Count: 1, CpuSeconds: > 0, StoreSeconds: > 0, Rejected: 0 });
+            RequestUsage after = await UsageAsync(app);
+            Assert.True(after is { Count: 1, CpuSeconds: > 0, Rejected: 0 });
+            Assert.True(after.StoreSeconds > before.StoreSeconds);
         });
 
     private static ClientContext NodeOf(TestApplication app) =>
@@ -224,8 +227,6 @@ public sealed class ChargingTests
     private sealed class Computing : RequestMeter
     {
         public Computing() => IsOnThread = true;
-
-        public override Task<T> ReadAsync<T>(Func<Task<T>> read, int readers, TimeSpan timeout) => read();
 
         public override Task TakePermitAsync() => Task.CompletedTask;
 

@@ -373,12 +373,18 @@ internal sealed class SimulatedStore : IDisposable
     {
         public override int Lanes => lanes;
 
+        /// <summary>As on PostgreSQL, the transactions of one account can overtake each other.</summary>
+        protected override int Turns => 10;
+
         public override bool IsRejection(Exception? cause) => false;
 
         public override ValueTask DisposeAsync() => default;
 
         protected internal override Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite) =>
             store.RunAsync(node, body, isWrite);
+
+        protected override void ReportOversized(string report) =>
+            store._log.Fail(null, $"Every transaction is bounded, but one of {node} is not. {report}");
 
         protected internal override Task ConfigureAsync() => Task.CompletedTask;
 

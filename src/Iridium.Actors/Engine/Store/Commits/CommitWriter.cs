@@ -107,8 +107,6 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
 
     private async Task WriteAsync(CommitQueue.Batch batch)
     {
-        // A batch serves all tenants, so it must not wait for the permits of the one whose request has started it.
-        RequestMeter.Exempt();
         try
         {
             await WriteAsync(batch.Commits, batch.Mode).ConfigureAwait(false);

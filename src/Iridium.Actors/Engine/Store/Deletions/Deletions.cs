@@ -29,7 +29,7 @@ internal sealed class Deletions(SqlDatabase database)
     private const int PageSize = 256;
 
     /// <summary>Bounds the rows deleted per table, because even one program can have a very long history.</summary>
-    private const int MaxPurgedRows = 4096;
+    private const int MaxPurgedRows = 1024;
 
     private static readonly string[] DataTables =
     [

@@ -287,7 +287,6 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, Semaph
     /// </summary>
     private async Task WatchAsync()
     {
-        RequestMeter.Exempt();
         TimeSpan rested = TimeSpan.Zero;
         while (true)
         {
@@ -370,7 +369,6 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, Semaph
 
     private async Task CountOnceAsync()
     {
-        RequestMeter.Exempt();
         (long Added, long History, long Admitted) before;
         lock (_gate)
             before = (_added, _addedHistory, _admitted);

@@ -44,14 +44,14 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
         _settings.CommandTimeout = 0;
         _settings.IncludeFailedBatchedCommand = true;
 
-        _readers = new SemaphoreSlim(Readers);
+        _readers = new SemaphoreSlim(Turns);
         _pool = CreatePool();
     }
 
     public override int Lanes => Math.Max(1, _settings.MaxPoolSize / 4);
 
     // A burst of reads must leave connections for commits and leases.
-    protected override int Readers => Math.Max(1, _settings.MaxPoolSize / 2);
+    protected override int Turns => Math.Max(1, _settings.MaxPoolSize / 2);
 
     // Data exception, integrity violation, insufficient resources, limit exceeded, corruption.
     public override bool IsRejection(Exception? cause) =>

@@ -20,6 +20,8 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     private readonly Lock _gate = new();
     private readonly ReceiptChain _receipts = new();
     private Task<string>? _opening;
+    private FairSemaphore<object>? _reads;
+    private FairSemaphore<object>? _writes;
 
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(30);
 
@@ -27,6 +29,9 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
 
     /// <summary>The source of the ids and epochs that this process writes.</summary>
     public NodeEnvironment Environment { get; init; } = NodeEnvironment.Default;
+
+    /// <summary>Is told how long each read has taken for a tenant, or for its part of a shared one.</summary>
+    public Action<string, TimeSpan> CountRead { get; set; } = (_, _) => { };
 
     /// <summary>How many batches of commits can usefully be in flight at once. Each occupies one <i>lane</i>.</summary>
     public virtual int Lanes => 1;
@@ -58,8 +63,8 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
 
     protected ILogger Logger => logger;
 
-    /// <summary>The number of reads that run at once.</summary>
-    protected virtual int Readers => 2;
+    /// <summary>How many reads of accounts run at once, and how many of their writes are in flight.</summary>
+    protected virtual int Turns => 2;
 
     public static SqlDatabase Create(
         StoreLocation location,
@@ -91,10 +96,19 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     )
     {
         await OpenAsync().ConfigureAwait(false);
-        Task<T> reading = RequestMeter.Current is { } request
-            ? request.ReadAsync(() => RunAsync(account, body, isWrite: false), Readers, Timeout)
-            : RunAsync(account, body, isWrite: false);
-        return await TranslateErrorsAsync(reading).ConfigureAwait(false);
+        using FairSemaphore<object>.Permit? turn = await TakeTurnAsync(account, isWrite: false).ConfigureAwait(false);
+        TimeSpan began = Environment.Elapsed;
+        try
+        {
+            return await RunCountedAsync(account, turn, operation, body, isWrite: false).ConfigureAwait(false);
+        }
+        finally
+        {
+            string[] tenants = account.Tenants;
+            TimeSpan duration = Environment.Elapsed - began;
+            foreach (string tenant in tenants)
+                CountRead(tenant, duration / tenants.Length);
+        }
     }
 
     /// <summary>Adds queries for each of some items to one transaction, and returns them when it has run.</summary>
@@ -175,7 +189,8 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     )
     {
         await OpenAsync().ConfigureAwait(false);
-        return await InTurnAsync(() => WriteWithReceiptAsync(account, operation, body)).ConfigureAwait(false);
+        using FairSemaphore<object>.Permit? turn = await TakeTurnAsync(account, isWrite: true).ConfigureAwait(false);
+        return await WriteWithReceiptAsync(account, turn, operation, body).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -240,7 +255,11 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     }
 
     /// <summary>Removes the copies of deleted rows from the database's log, if a node can do that.</summary>
-    public Task ScrubAsync(SqlAccount account) => InTurnAsync(() => TranslateErrorsAsync(TruncateLogAsync()));
+    public async Task ScrubAsync(SqlAccount account)
+    {
+        using FairSemaphore<object>.Permit? turn = await TakeTurnAsync(account, isWrite: true).ConfigureAwait(false);
+        await TranslateErrorsAsync(TruncateLogAsync()).ConfigureAwait(false);
+    }
 
     /// <summary>Returns some free space to the file system.</summary>
     /// <returns>Whether there is more.</returns>
@@ -276,19 +295,86 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     /// <summary>Says what an operator can do about an error; null if its own message is all that is known.</summary>
     protected internal abstract string? Advise(Exception error);
 
+    /// <summary>Reports a transaction that has exceeded its bound. It was not stopped, so nothing is lost.</summary>
+    protected virtual void ReportOversized(string report)
+    {
+        logger.LogWarning(
+            "Other tenants may have waited because of a bug in Iridium. Please report it. {Report}",
+            report
+        );
+        // Tests fail on these files. They would not see an exception that a caller handles, or one in another process.
+        if (System.Environment.GetEnvironmentVariable("IRIDIUM_TEST_OVERSIZED_TRANSACTIONS") is not { } folder)
+            return;
+        string file = Path.Combine(Directory.CreateDirectory(folder).FullName, Path.GetRandomFileName());
+        File.WriteAllText(file, report);
+        File.Move(file, $"{file}.txt");
+    }
+
     /// <summary>The advice for a missing table or column, which the schema's version does not explain.</summary>
     protected static string SchemaAdvice =>
         "Its tables were altered. "
         + "Restore a backup, choose another location, or delete the store if you no longer need its programs.";
 
-    private Task<T> RunAsync<T>(SqlAccount account, Func<SqlTransaction, ValueTask<T>> body, bool isWrite) =>
-        account.Owner is NodeTask.Lease ? RunForLeaseAsync(body, isWrite) : RunAsync(body, isWrite);
+    /// <summary>
+    /// Waits for an account's turn. An account gets half of the turns, so that its slow transactions leave room for
+    /// those of others.
+    /// </summary>
+    private async ValueTask<FairSemaphore<object>.Permit?> TakeTurnAsync(SqlAccount account, bool isWrite)
+    {
+        if (!account.TakesTurns)
+            return null;
+        FairSemaphore<object> turns;
+        lock (_gate)
+            turns = (isWrite ? ref _writes : ref _reads) ??= new(Turns, Math.Max(1, Turns / 2));
+        using var late = new CancellationTokenSource(Timeout, Environment.Time);
+        return await TranslateErrorsAsync(turns.TakeAsync(account.Owner, late.Token).AsTask()).ConfigureAwait(false);
+    }
 
-    private Task<T> InTurnAsync<T>(Func<Task<T>> write) =>
-        RequestMeter.Current is { } request ? TranslateErrorsAsync(request.WriteAsync(write, Lanes, Timeout)) : write();
+    /// <summary>Runs a transaction, charges its size to its turn, and holds it to the bound.</summary>
+    private async Task<T> RunCountedAsync<T>(
+        SqlAccount account,
+        FairSemaphore<object>.Permit? turn,
+        string operation,
+        Func<SqlTransaction, ValueTask<T>> body,
+        bool isWrite
+    )
+    {
+        TransactionSize? size = null;
+        try
+        {
+            Task<T> running =
+                account.Owner is NodeTask.Lease ? RunForLeaseAsync(Count, isWrite) : RunAsync(Count, isWrite);
+            return await TranslateErrorsAsync(running).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (size is not null)
+                turn?.Charge(FairQueue.CostOf(size.Rows, size.Bytes));
+            if (size?.ExceededBy is { } statement)
+                ReportOversized(
+                    $"The transaction '{operation}' for {account} had {size.Rows} rows and {size.Bytes} bytes. "
+                        + $"It exceeded the bound in this statement: {statement}"
+                );
+        }
+
+        async ValueTask<T> Count(SqlTransaction transaction)
+        {
+            transaction.Size = size = new TransactionSize();
+            try
+            {
+                return await body(transaction);
+            }
+            finally
+            {
+                // A connection of SQLite is also its next transaction.
+                transaction.Size = null;
+            }
+        }
+    }
 
     private async Task<T> WriteWithReceiptAsync<T>(
         SqlAccount account,
+        FairSemaphore<object>.Permit? turn,
         string operation,
         Func<SqlTransaction, ValueTask<T>> body
     )
@@ -299,7 +385,8 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
         SqlTransaction? lastAttempt = null;
         try
         {
-            T result = await TranslateErrorsAsync(RunAsync(account, WithReceipt, isWrite: true)).ConfigureAwait(false);
+            T result = await RunCountedAsync(account, turn, operation, WithReceipt, isWrite: true)
+                .ConfigureAwait(false);
             outcome = WriteOutcome.Committed;
             LatestDeletion.Raise(lastAttempt!.LatestDeletion?.Rows[0]);
             StoreMetrics.RecordTransaction(location.Dialect.Name, operation, start, error: null);

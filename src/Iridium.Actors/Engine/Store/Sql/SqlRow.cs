@@ -8,6 +8,9 @@ internal abstract class SqlRow
     /// <summary>The query, which remembers the positions of its columns.</summary>
     public SqlTemplate Query { get; set; } = SqlTemplate.Empty;
 
+    /// <summary>The size of the query's transaction, to which it adds the values that are read.</summary>
+    public TransactionSize? Size { get; set; }
+
     protected abstract int ColumnCount { get; }
 
     /// <summary>Reads the only column as a number, a string or bytes, or else the whole row as a record.</summary>
@@ -31,9 +34,9 @@ internal abstract class SqlRow
     public T Named<T>(string column)
         where T : struct, Enum => StoredName.Parse<T>(Text(column));
 
-    public string Text(string column) => GetText(Find(column));
+    public string Text(string column) => ReadText(Find(column));
 
-    public byte[] Bytes(string column) => GetBytes(Find(column));
+    public byte[] Bytes(string column) => ReadBytes(Find(column));
 
     /// <summary>Reads a string that was written as <c>{text:encoded}</c>.</summary>
     public string Decoded(string column) => ColumnCodec.DecodeText(Bytes(column));
@@ -61,13 +64,27 @@ internal abstract class SqlRow
 
     protected abstract byte[] GetBytes(int column);
 
+    private string ReadText(int column)
+    {
+        string text = GetText(column);
+        Size?.AddValue(text.Length);
+        return text;
+    }
+
+    private byte[] ReadBytes(int column)
+    {
+        byte[] bytes = GetBytes(column);
+        Size?.AddValue(bytes.Length);
+        return bytes;
+    }
+
     private object? Value(int column, Type type) =>
         IsNull(column) ? null
         : type == typeof(long) || type == typeof(long?) ? GetLong(column)
         : type == typeof(int) || type == typeof(int?) ? checked((int)GetLong(column))
         : type == typeof(bool) ? GetLong(column) != 0
-        : type == typeof(string) ? GetText(column)
-        : type == typeof(byte[]) ? GetBytes(column)
+        : type == typeof(string) ? ReadText(column)
+        : type == typeof(byte[]) ? ReadBytes(column)
         : type == typeof(DateTimeOffset) || type == typeof(DateTimeOffset?) ? GetTime(column)
         : type == typeof(BlobHash) ? new BlobHash(GetText(column))
         : throw new NotSupportedException($"No column can be read as {type.Name}.");

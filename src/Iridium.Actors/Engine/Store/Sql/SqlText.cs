@@ -119,5 +119,16 @@ internal sealed class SqlText
         return arguments;
     }
 
+    public void CountArguments(TransactionSize size)
+    {
+        foreach (SqlValue hole in _holes.AsSpan(0, _count))
+        {
+            if (hole.Part is { } part)
+                part.CountArguments(size);
+            else
+                size.AddValue(hole.Length);
+        }
+    }
+
     public override string ToString() => Template.ToString();
 }

@@ -18,6 +18,9 @@ internal abstract class SqlTransaction
     /// <summary>Whether it has asked for <see cref="AdvisoryLock.Deletions"/>.</summary>
     public bool MayNumberDeletions { get; set; }
 
+    /// <summary>Counts the statements that are added from now on. The database sets it.</summary>
+    public TransactionSize? Size { get; set; }
+
     /// <summary>Adds a statement that returns no rows.</summary>
     public SqlStatement Add(SqlText sql) => Submit(new SqlStatement(sql));
 
@@ -97,6 +100,9 @@ internal abstract class SqlTransaction
         where T : SqlStatement
     {
         statement.Subject = Subject;
+        statement.Size = Size;
+        if (Size is not null)
+            statement.Sql.CountArguments(Size);
         Enqueue(statement);
         return statement;
     }
@@ -121,7 +127,18 @@ internal class SqlStatement(SqlText sql)
     public SqlText Sql => sql;
 
     /// <summary>The number of rows that it inserted, updated or deleted.</summary>
-    public int Changes { get; set; }
+    public int Changes
+    {
+        get;
+        set
+        {
+            field = value;
+            Size?.AddRows(ReturnsRows && !IsCounted ? 0 : Math.Max(0, value), Sql);
+        }
+    }
+
+    /// <summary>The size of its transaction, to which it adds its rows.</summary>
+    public TransactionSize? Size { get; set; }
 
     /// <summary>Whether the database has put the number of its rows into <see cref="Changes"/> instead.</summary>
     public bool IsCounted { get; set; }
@@ -152,6 +169,8 @@ internal sealed class SqlQuery<T>(SqlText sql, Func<SqlRow, T> map) : SqlStateme
     public override void Read(SqlRow row)
     {
         row.Query = Sql.Template;
+        row.Size = Size;
         Rows.Add(map(row));
+        Size?.AddRows(1, Sql);
     }
 }

@@ -43,6 +43,9 @@ internal readonly struct SqlValue
 
     public long[] Integers => (long[])_reference!;
 
+    /// <summary>About how many bytes it has. A number counts as a part of its row.</summary>
+    public long Length => _reference is long[] all ? sizeof(long) * all.LongLength : Text?.Length ?? Bytes.Length;
+
     /// <summary>The part of a statement whose arguments this stands for, within a <see cref="SqlText"/>.</summary>
     public SqlText? Part => _reference as SqlText;
 

@@ -27,7 +27,7 @@ internal sealed class SqliteDatabase : SqlDatabase
     {
         _reserve = location.IsInMemory ? null : new DiskReserve(location.Target);
         _writer = new SqliteWorkers(this, 1, Connect);
-        _readers = location.IsInMemory ? _writer : new SqliteWorkers(this, Readers, Connect);
+        _readers = location.IsInMemory ? _writer : new SqliteWorkers(this, Turns, Connect);
     }
 
     public override bool IsRejection(Exception? cause) =>

@@ -164,7 +164,7 @@ internal sealed class TenantTable(SqlDatabase database)
     /// <summary>Returns the rows of a tenant's usage. A deployment can have several.</summary>
     public Task<IReadOnlyList<DeploymentUsage>> ListUsageAsync(string tenant) =>
         database.QueryAsync(
-            tenant,
+            NodeTask.Settings,
             $"SELECT deployment, calls, fuel FROM iridium_usage WHERE tenant = {RowOf(tenant)}",
             row => new DeploymentUsage(row.Text("deployment"), row.Long("calls"), row.Long("fuel"))
         );

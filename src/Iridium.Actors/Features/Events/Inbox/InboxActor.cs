@@ -216,7 +216,6 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
 
         async Task<object> RunAsync()
         {
-            RequestMeter.Exempt();
             try
             {
                 if (_parts.Session.Store is { } store)

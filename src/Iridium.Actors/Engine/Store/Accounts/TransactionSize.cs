@@ -1,0 +1,42 @@
+using Iridium.Actors.Engine.Store.Sql;
+
+namespace Iridium.Actors.Engine.Store;
+
+/// <summary>
+/// Counts the rows that a transaction returns or changes, and the bytes of its arguments and results. Others wait for
+/// as long as it runs, so one that exceeds <see cref="Bound"/> is a bug: its work must be divided into pages.
+/// </summary>
+internal sealed class TransactionSize
+{
+    /// <summary>The most that a transaction may cost; see <see cref="FairQueue.CostOf"/>.</summary>
+    public const long Bound = 16 << 20;
+
+    /// <summary>
+    /// The most that one value counts toward the bound. A payload or a snapshot cannot be divided and has a limit of
+    /// its own, and a program must commit its input, its result and its snapshot together.
+    /// </summary>
+    private const long MaxValueBytes = Bound / 8;
+
+    private long _boundedBytes;
+
+    public long Rows { get; private set; }
+
+    public long Bytes { get; private set; }
+
+    /// <summary>The statement during which it has exceeded the bound; null if it has not.</summary>
+    public SqlTemplate? ExceededBy { get; private set; }
+
+    public void AddValue(long bytes)
+    {
+        Bytes += bytes;
+        _boundedBytes += Math.Min(bytes, MaxValueBytes);
+    }
+
+    /// <summary>Adds rows of a statement, after their values.</summary>
+    public void AddRows(long rows, SqlText statement)
+    {
+        Rows += rows;
+        if (FairQueue.CostOf(Rows, _boundedBytes) > Bound)
+            ExceededBy ??= statement.Template;
+    }
+}
