@@ -138,14 +138,15 @@ internal sealed class InboxTable(SqlDatabase database)
         );
     }
 
-    /// <summary>Makes the blocked events of all tenants due, because the store has gone back in time.</summary>
+    /// <summary>Makes a page of all tenants' blocked events due, because the store has gone back in time.</summary>
     /// <remarks>
     /// The commit that has woken an event can be among the lost ones, and nothing would repeat it. A crash cannot lose
     /// it: the notice of a dismissal is answered, and then deleted, only after that commit.
     /// </remarks>
     public static void WakeBlocked(SqlTransaction transaction)
     {
-        SqlText blocked = $"FROM iridium_inbox WHERE state = 'blocked' {Db.SkipLocked}";
+        // The others follow within InboxPolicy.UnlessWoken.
+        SqlText blocked = $"FROM iridium_inbox WHERE state = 'blocked' LIMIT {MaxChangedRows} {Db.SkipLocked}";
         transaction.Add($"UPDATE iridium_inbox SET due_at = {Db.Now} WHERE {Db.Rows(blocked)}");
     }
 
@@ -266,18 +267,16 @@ internal sealed class InboxTable(SqlDatabase database)
 
     /// <summary>Makes all rows of a tenant due that a pause may have postponed.</summary>
     /// <param name="deployment">The one whose events are meant; null for all.</param>
-    public Task ReleaseAsync(string tenant, string? deployment)
+    public async Task ReleaseAsync(string tenant, string? deployment)
     {
         SqlText postponed = $"""
             FROM iridium_inbox {Db.Index("iridium_inbox_range")}
             WHERE tenant = {TenantTable.IdOf(tenant)} AND state = 'postponed' AND due_at IS NOT NULL
-                AND COALESCE(deployment = {deployment}, TRUE) {Db.SkipLocked}
+                AND COALESCE(deployment = {deployment}, TRUE) LIMIT {MaxChangedRows} {Db.SkipLocked}
             """;
-        return database.ExecuteAsync(
-            tenant,
-            "resume",
-            $"UPDATE iridium_inbox SET {MakeDue} WHERE {Db.Rows(postponed)}"
-        );
+        SqlText wake = $"UPDATE iridium_inbox SET {MakeDue} WHERE {Db.Rows(postponed)}";
+        while (await database.ExecuteAsync(tenant, "resume", wake).ConfigureAwait(false) == MaxChangedRows)
+            continue;
     }
 
     /// <summary>Reads the rows of a range that have been due longest.</summary>
