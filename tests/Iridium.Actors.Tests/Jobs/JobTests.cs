@@ -165,8 +165,8 @@ public sealed class JobTests : IAsyncLifetime
         // A sweep begins only when the poll has found a row for it.
         _store.Execute(
             $"""
-            INSERT INTO iridium_message (sender, recipient, party, written_at, data)
-            VALUES (1, 2, '', {TestStore.Time(0)}, '')
+            INSERT INTO iridium_message (sender, recipient, party, message, start, total, written_at, data)
+            VALUES (1, 2, '', 0, 0, 0, {TestStore.Time(0)}, '')
             """
         );
         await TestNode.Until(() => faults.Operations.Any(operation => BeginsSweep(operation)));

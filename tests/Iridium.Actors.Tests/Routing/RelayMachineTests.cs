@@ -1,4 +1,5 @@
 using Iridium.Actors.Engine.Routing;
+using Iridium.Actors.Engine.Store;
 
 namespace Iridium.Actors.Tests.Routing;
 
@@ -50,6 +51,25 @@ public sealed class RelayMachineTests : IRelayHost
         _machine.OnWritten("large", RelayMachine.MaxUnwrittenBytes);
 
         Assert.True(_machine.HasRoom("large"));
+    }
+
+    /// <param name="pieces">The letter of each message of three bytes, and the offset of the byte.</param>
+    [Theory]
+    [InlineData("a0 a1 a2 b0 b1 b2", "aaa bbb")]
+    [InlineData("a0 a1 a1 a2 a2", "aaa")]
+    [InlineData("a0 a2 b0 b1 b2", "bbb")]
+    [InlineData("a0 b1 b2", "")]
+    [InlineData("a0 A0 a1 A1 A2 a2", "AAA aaa")]
+    public void A_message_arrives_whole_or_not_at_all(string pieces, string expected)
+    {
+        IEnumerable<string> messages =
+            from piece in pieces.Split(' ')
+            let tenant = char.IsUpper(piece[0]) ? "upper" : "lower"
+            let whole = _machine.OnPiece(new MessagePiece(0, 1, tenant, piece[0], piece[1] - '0', 3, [(byte)piece[0]]))
+            where whole is not null
+            select System.Text.Encoding.ASCII.GetString(whole);
+
+        Assert.Equal(expected, string.Join(' ', messages));
     }
 
     void IRelayHost.Poll() => _effects.Add("poll");

@@ -11,7 +11,7 @@ public sealed class MessageTableTests : StoreTest
 
     [Theory]
     [InlineData(600, 10)]
-    [InlineData(3, 4 << 20)]
+    [InlineData(12, MessageTable.PieceBytes)]
     public async Task A_backlog_of_one_tenant_does_not_keep_another_from_the_next_page(int count, int bytes)
     {
         IEnumerable<Task> flood = Enumerable
@@ -22,11 +22,28 @@ public sealed class MessageTableTests : StoreTest
         // However slow the writes were, none has expired.
         Database.Execute("UPDATE iridium_message SET written_at = (SELECT MAX(written_at) FROM iridium_message)");
 
-        IReadOnlyList<StoredMessage> page = await Store.Messages.ReadAsync(Recipient);
+        IReadOnlyList<MessagePiece> page = await Store.Messages.ReadAsync(Recipient);
 
         Assert.Equal(Other, page[^1].Sender);
         Assert.InRange(page.Count, 2, count - 1);
         long first = Database.Scalar("SELECT MIN(number) FROM iridium_message");
         Assert.All(page.SkipLast(1).Index(), one => Assert.Equal(first + one.Index, one.Item.Number));
+    }
+
+    [Fact]
+    public async Task Another_tenants_message_passes_most_of_a_large_one()
+    {
+        await Store.OpenAsync();
+        Task large;
+        Task small;
+        using (Database.Begin(TestStore.IsPostgreSql ? "LOCK TABLE iridium_message" : "SELECT 1"))
+        {
+            large = Store.Messages.WriteAsync("evil", Flooder, Recipient, new byte[4 << 20]);
+            small = Store.Messages.WriteAsync("good", Other, Recipient, new byte[100]);
+        }
+        await Task.WhenAll(large, small);
+
+        const string Earlier = "number < (SELECT number FROM iridium_message WHERE party = 'good')";
+        Assert.InRange(Database.Scalar($"SELECT SUM(length(data)) FROM iridium_message WHERE {Earlier}"), 1, 1 << 20);
     }
 }

@@ -55,7 +55,7 @@ internal sealed class RelayActor : ReceiveActor, IWithTimers, IRelayHost
 
     private sealed record PollDue;
 
-    private sealed record Read(ProgramStore Store, IReadOnlyList<StoredMessage> Messages);
+    private sealed record Read(ProgramStore Store, IReadOnlyList<MessagePiece> Messages);
 
     private sealed record Polled(bool HasMessages);
 
@@ -126,23 +126,26 @@ internal sealed class RelayActor : ReceiveActor, IWithTimers, IRelayHost
         }
         read.Store.Messages.DeleteAsync([.. read.Messages.Select(message => message.Number)])
             .PipeTo(Self, success: () => new Polled(HasMessages: true), failure: _ => new Polled(HasMessages: false));
-        foreach (StoredMessage message in read.Messages)
-            Deliver(message);
+        foreach (MessagePiece piece in read.Messages)
+        {
+            if (_machine.OnPiece(piece) is { } whole)
+                Deliver(piece.Sender, whole);
+        }
     }
 
-    private void Deliver(StoredMessage stored)
+    private void Deliver(long sender, byte[] whole)
     {
         object message;
         try
         {
-            message = _serializer.FromBinary(stored.Data, typeof(IIridiumMessage));
+            message = _serializer.FromBinary(whole, typeof(IIridiumMessage));
         }
         catch (SerializationException unknown)
         {
             _parts.Logger.OperationFailed(unknown, "Reading a message of another node from the store");
             return;
         }
-        IActorRef peer = PeerOf(stored.Sender);
+        IActorRef peer = PeerOf(sender);
         if (message is Request)
         {
             _parts.Routes.LocalNode.Tell(message, peer);
@@ -170,7 +173,7 @@ internal sealed class RelayActor : ReceiveActor, IWithTimers, IRelayHost
             Context.Stop(_peers[gone]);
             _peers.Remove(gone);
         }
-        _machine.OnPollDue();
+        _machine.OnPeersChanged(view.Relayed.Select(peer => peer.Profile.Id));
     }
 
     void IRelayHost.Poll()

@@ -1,3 +1,5 @@
+using Iridium.Actors.Engine.Store;
+
 namespace Iridium.Actors.Engine.Routing;
 
 /// <summary>The world of a <see cref="RelayMachine"/>. No method blocks or calls the machine back.</summary>
@@ -39,10 +41,19 @@ internal sealed class RelayMachine(IRelayHost host)
     public const int MaxUnwrittenBytes = 8 << 20;
 
     private readonly Dictionary<string, long> _unwrittenBytes = [];
+
+    /// <summary>The first pieces of the message that each node is sending for each tenant.</summary>
+    private readonly Dictionary<(long Sender, string Party), List<MessagePiece>> _incomplete = [];
     private TimeSpan _pause = MinPause;
     private bool _isPolling;
 
-    /// <summary>Call it also when the peers have changed.</summary>
+    public void OnPeersChanged(IEnumerable<long> peers)
+    {
+        foreach ((long, string) orphan in _incomplete.Keys.Where(key => !peers.Contains(key.Sender)).ToArray())
+            _incomplete.Remove(orphan);
+        OnPollDue();
+    }
+
     public void OnPollDue()
     {
         if (_isPolling || !host.HasPeers)
@@ -63,6 +74,26 @@ internal sealed class RelayMachine(IRelayHost host)
         }
         host.SchedulePoll(_pause);
         _pause = 2 * _pause < MaxPause ? 2 * _pause : MaxPause;
+    }
+
+    /// <summary>Returns the message that a piece completes; otherwise null.</summary>
+    /// <remarks>A message that has lost a piece is lost. A piece is repeated if its deletion has failed.</remarks>
+    public byte[]? OnPiece(MessagePiece piece)
+    {
+        (long, string) key = (piece.Sender, piece.Party);
+        if (piece.Start == 0)
+            _incomplete[key] = [];
+        if (!_incomplete.TryGetValue(key, out List<MessagePiece>? pieces))
+            return null;
+        if (pieces is [.., var last] && (piece.Message, piece.Start) != (last.Message, last.Start + last.Data.Length))
+            return null;
+        pieces.Add(piece);
+        if (piece.Start + piece.Data.Length < piece.Total)
+            return null;
+        _incomplete.Remove(key);
+        byte[] whole = new byte[piece.Total];
+        pieces.ForEach(one => one.Data.CopyTo(whole, one.Start));
+        return whole;
     }
 
     /// <summary>Returns whether a tenant's next message may be written.</summary>

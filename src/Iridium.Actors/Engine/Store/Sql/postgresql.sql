@@ -76,11 +76,16 @@ CREATE TABLE iridium_message (
     sender BIGINT NOT NULL,                 -- The id of a node.
     recipient BIGINT NOT NULL,
     party TEXT NOT NULL,                    -- Whose turn it takes: a tenant's name, or empty for the nodes' own.
+    message BIGINT NOT NULL,                -- The same in all pieces of one message.
+    start BIGINT NOT NULL,                  -- The offset of this piece.
+    total BIGINT NOT NULL,                  -- The length of the whole.
     written_at TIMESTAMPTZ NOT NULL,
     data BYTEA NOT NULL
     -- Erasure keeps data.
     -- Erasure ignores party.
 );
+-- A piece is read once, so compressing it would only delay the other tenants' messages.
+ALTER TABLE iridium_message ALTER COLUMN data SET STORAGE EXTERNAL;
 -- The poll of a node for its recent messages.
 CREATE INDEX iridium_message_recipient ON iridium_message (recipient, written_at);
 -- The messages that nobody has read in time.

@@ -69,6 +69,9 @@ CREATE TABLE iridium_message (
     sender INTEGER NOT NULL,                -- The id of a node.
     recipient INTEGER NOT NULL,
     party TEXT NOT NULL,                    -- Whose turn it takes: a tenant's name, or empty for the nodes' own.
+    message INTEGER NOT NULL,               -- The same in all pieces of one message.
+    start INTEGER NOT NULL,                 -- The offset of this piece.
+    total INTEGER NOT NULL,                 -- The length of the whole.
     written_at TIMESTAMP NOT NULL,
     data BLOB NOT NULL
 );
