@@ -132,6 +132,8 @@ public sealed class IridiumTestClock
         await store.Database.Storage.CountNearlyFullAsync().ConfigureAwait(false);
         if (await store.Health.SweepAsync(UtcNow).ConfigureAwait(false))
             return (UtcNow, "Deployments keep failing and recovering.");
+        if (await store.Events.Fanout.SweepAsync(UtcNow).ConfigureAwait(false))
+            return (UtcNow, "Events are still being routed to their handlers.");
         if (await node.Schedules.PublishDueAsync(store).ConfigureAwait(false))
             return (UtcNow, "The schedules of deployments are still being published.");
         // An event that was turned away waits for an operator, or for a commit that wakes it.

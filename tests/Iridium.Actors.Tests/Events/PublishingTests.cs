@@ -5,8 +5,6 @@ namespace Iridium.Actors.Tests.Events;
 /// <summary>Events that share a transaction.</summary>
 public sealed class PublishingTests : EventTest
 {
-    private ProgramStore Store => Host.Services.Session.Store!;
-
     public override Task InitializeAsync() => StartNodeAsync();
 
     [Fact]
@@ -60,19 +58,11 @@ public sealed class PublishingTests : EventTest
         Assert.Equal(2 * tenants.Length, Database.Count("iridium_event"));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Cached_subscribers_miss_no_deploy_even_after_it_has_left_the_log(bool hasLeftLog)
+    [Fact]
+    public async Task Cached_subscribers_miss_no_deploy()
     {
         Assert.Empty((await Client.PublishAsync(EventOf("go", "1"))).Deployments);
         await DeployAsync("app", "@on('go')\ndef go(event): pass");
-        if (hasLeftLog)
-            await Store.Database.WriteAsync(ProgramId.DefaultTenant, "tenant", write =>
-                ValueTask.FromResult(
-                    Enumerable.Range(0, Revisions.MaxLogged).Select(_ => Revisions.Advance(write, "other")).ToArray()
-                )
-            );
 
         Assert.Equal(["app"], (await Client.PublishAsync(EventOf("go", "2"))).Deployments);
     }

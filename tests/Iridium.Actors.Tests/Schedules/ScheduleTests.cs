@@ -161,6 +161,46 @@ public sealed class ScheduleTests : EventTest
         Assert.Equal([60], await MinutesAsync(Client));
     }
 
+    [Fact]
+    public async Task Many_schedules_that_are_due_at_once_take_several_transactions_and_each_occurs_once()
+    {
+        await BeginAsync(string.Concat(Enumerable.Range(0, 70).Select(number => Hourly($"tick{number}"))));
+        await App.SetStateAsync(DeploymentState.Paused);
+        await PassAsync(minutes: 60);
+        var faults = new FaultyStore();
+        await StartNodeAsync(faults, _time);
+        SortedSet<long> counts = [];
+        faults.After = operation =>
+            Task.FromResult(operation.Name == "publish" && counts.Add(Database.Count("iridium_event")));
+
+        await App.SetStateAsync(DeploymentState.Active);
+
+        await Until(() => Notes.Count == 70 && counts.Count == 3);
+        Assert.Equal([32, 64, 70], counts);
+        Assert.Equal(70, Notes.Distinct().Count());
+    }
+
+    [Fact]
+    public async Task A_tenant_whose_occurrences_wait_for_the_store_holds_up_no_later_one_of_another()
+    {
+        var faults = new FaultyStore();
+        _time = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        await StartNodeAsync(faults, _time);
+        await DeployAsync("app", Hourly("slow"), "slow");
+        await DeployAsync("app", Hourly("tick").Replace("3600", "7200"));
+        int publications = 0;
+        faults.Before = operation =>
+            operation.Name == "publish" && Interlocked.Increment(ref publications) == 1
+                ? Released.Task
+                : Task.CompletedTask;
+        _time.Advance(TimeSpan.FromMinutes(61));
+        await Until(() => publications == 1);
+
+        _time.Advance(TimeSpan.FromMinutes(60));
+
+        await NotesAsync("tick");
+    }
+
     private static string Hourly(string name) => $"@on(every=3600)\ndef {name}(event): note('{name}')\n";
 
     private async Task BeginAsync(string source)

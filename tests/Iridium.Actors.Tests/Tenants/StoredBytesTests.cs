@@ -36,6 +36,8 @@ public sealed class StoredBytesTests(ITestOutputHelper output) : IDisposable
         "iridium_node",
         // A row lasts for seconds, and each tenant has a bounded share of the writes.
         "iridium_message",
+        // A row lasts until its event, which is billed, has its runs.
+        "iridium_fanout",
         // A tenant has one row, or one for each concurrent transaction.
         "iridium_tenant",
         "iridium_pause",

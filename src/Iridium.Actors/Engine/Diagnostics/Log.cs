@@ -151,8 +151,13 @@ internal static partial class Log
     )]
     public static partial void UpgradeRejected(this ILogger logger, string tenant, string program, int version);
 
-    [LoggerMessage(47, LogLevel.Warning, "A health event of tenant {Tenant} will not reach {Recipient}")]
-    public static partial void HealthEventMissed(this ILogger logger, string tenant, string recipient);
+    [LoggerMessage(
+        47,
+        LogLevel.Warning,
+        "A health event of tenant {Tenant} will not reach the application, because too many wait. "
+            + "Check its event handler."
+    )]
+    public static partial void HealthEventMissed(this ILogger logger, string tenant);
 
     [LoggerMessage(
         48,

@@ -158,7 +158,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
 
     void ISchedulerHost.PublishOccurrences() => Run(new OccurrencesPublished(), async store =>
         {
-            await _parts.Schedules.PublishDueAsync(store).ConfigureAwait(false);
+            await _parts.Schedules.StartDueAsync(store).ConfigureAwait(false);
             return new OccurrencesPublished();
         });
 
@@ -170,7 +170,12 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
                 .Inbox.PollAsync(
                     Horizon,
                     withHealth: store.HealthNotices.HasHandler,
-                    housekeeping: [store.Health.Sweepable(_parts.Clock.Now), ClockCorrection.Sweepable]
+                    housekeeping:
+                    [
+                        store.Health.Sweepable(_parts.Clock.Now),
+                        ClockCorrection.Sweepable,
+                        EventFanout.Sweepable,
+                    ]
                 )
                 .ConfigureAwait(false);
             bool hasDueWork = inbox.Length > 0 || (work & ~DueWork.Jobs) != DueWork.None;

@@ -43,6 +43,8 @@ internal sealed class Exporter(
         long total = await CountAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
         if (options.Move)
             await SuspendAsync(now, announce).ConfigureAwait(false);
+        // An archive has no cursors, and its tenant would acknowledge a repetition of an event that lacks runs.
+        await store.Events.Fanout.FinishAsync(tenant, now).WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             await WriteHeaderAsync(now, total).ConfigureAwait(false);

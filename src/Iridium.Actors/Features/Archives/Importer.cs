@@ -399,7 +399,7 @@ internal sealed class Importer(
         var identity = EventIdentity.Of(header);
         DateTimeOffset at = ArchiveFormat.ToTime(publishedAt);
         _batch.AddRow(whole.Length, write =>
-            store.Events.Insert(write, _session.TenantId, identity, header, whole, at, isImported: true)
+            write.Add(store.Events.Insert(_session.TenantId, identity, header, whole, at, isImported: true))
         );
         return new RoutedEvent(_session.TenantId, EventLog.NumberOf(_session.TenantId, identity), header, at);
     }

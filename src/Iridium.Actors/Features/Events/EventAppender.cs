@@ -1,211 +1,177 @@
 using Google.Protobuf;
-using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Store.Sql;
-using Iridium.Actors.Features.Pauses;
 
 namespace Iridium.Actors.Features.Events;
 
-/// <summary>The deployments of a tenant that get events.</summary>
-/// <param name="Generation">That of the store when they were read.</param>
-internal sealed record KnownSubscribers(long Generation, List<Subscriber> All)
+/// <summary>A handler that gets an event, and the version that has it.</summary>
+internal sealed record Addressee(EventRoute Route, Subscriber Subscriber);
+
+/// <summary>An event with the handlers that its tenant's known subscribers give it.</summary>
+internal sealed record AddressedEvent(StoredEvent Event, Addressee[] Addressees)
 {
-    private readonly int _handlers = All.Sum(one => one.Handlers.Length);
+    public EventIdentity Identity { get; } = EventIdentity.Of(Event);
 
-    /// <summary>A revision of the store at which they were current.</summary>
-    public long Revision { get; set; }
-
-    /// <summary>Whether routing an event could delay the other tenants of a shared transaction.</summary>
-    public bool AreMany => _handlers > EventAppender.MaxBatchRoutes;
-
-    public long Bytes => EventLog.RowBytes * (1L + All.Count + _handlers);
+    /// <summary>The serialized event.</summary>
+    public byte[] Whole { get; } = Event.ToByteArray();
 }
 
-/// <summary>Stores and routes some events of one tenant, as a part of a transaction.</summary>
+/// <summary>Stores some events of one tenant with their runs, as a part of a transaction.</summary>
 /// <remarks>
-/// The constructor adds the queries, so the tenants of a transaction share their round trip. The cached subscribers
-/// are checked after the tenant's lock, in a later statement, which sees the deploy that may have held the lock.
+/// <see cref="Begin"/> adds the first statements, so the tenants of a transaction share their round trip. A single
+/// event in a shared transaction is written at once, on the condition that nothing about it is unusual. Any other waits
+/// for the queries that tell what is.
 /// </remarks>
-internal sealed class EventAppender
+internal sealed class EventAppender(
+    EventLog log,
+    SqlTransaction transaction,
+    string tenant,
+    long tenantId,
+    DateTimeOffset now
+)
 {
-    /// <summary>About the handlers of one tenant in one transaction, which delays others on SQLite.</summary>
-    public const int MaxBatchRoutes = 64;
+    /// <summary>The most handlers of one event.</summary>
+    public const int MaxHandlers = 4096;
 
-    /// <summary>The handlers of one event.</summary>
-    private const int MaxRoutes = 4096;
+    private Written? _attempt;
+    private SqlQuery<long>? _locked;
+    private (AddressedEvent Event, SqlQuery<Found> Found)[] _candidates = [];
 
-    private readonly EventLog _log;
-    private readonly SqlDatabase _database;
-    private readonly SqlTransaction _transaction;
-    private readonly string _tenant;
-    private readonly bool _isShared;
-    private readonly KnownSubscribers? _cached;
-    private readonly SqlQuery<long> _locked;
-    private readonly Candidate[] _candidates;
+    /// <param name="ContentHash">That of the stored event of the same id; null if there is none.</param>
+    /// <param name="IsUnheard">Whether that event has its data, and no run.</param>
+    private sealed record Found(long? ContentHash, bool IsUnheard, bool HasUnrouted);
 
+    /// <param name="Insert">It has a row if the event was stored.</param>
+    /// <param name="Queued">The row of the inbox for each addressee that has one so far.</param>
+    private sealed record Written(AddressedEvent Event, SqlStatement Insert, List<SqlQuery<QueuedEvent>> Queued);
+
+    /// <summary>Whether the transaction must be flushed before <see cref="Complete"/>.</summary>
+    public bool NeedsResults => _attempt is null || _attempt.Queued.Count < _attempt.Event.Addressees.Length;
+
+    /// <summary>Locks the tenant, if the subscribers that have given the events their handlers are current.</summary>
     /// <param name="isShared">Whether other tenants wait for the transaction, so it must not wait for a lock.</param>
-    public EventAppender(
-        EventLog log,
-        SqlDatabase database,
-        SqlTransaction transaction,
-        string tenant,
-        StoredEvent[] events,
-        bool isShared
-    )
+    public void Begin(KnownSubscribers known, AddressedEvent[] events, bool isShared)
     {
-        _log = log;
-        _database = database;
-        _transaction = transaction;
-        _tenant = tenant;
-        _isShared = isShared;
-        _cached = log.Subscribers.Find(tenant);
-        _locked = transaction.Add<long>(
-            $"SELECT id FROM iridium_tenant WHERE name = {tenant} {SqlText.If(isShared, Db.SkipLocked, Db.Lock)}"
-        );
-        _candidates = [.. events.Select((published, index) => Find(published, checksRevision: index == 0))];
+        SqlText locked = known.LockIfCurrent(SqlText.If(isShared, Db.SkipLocked, Db.Lock));
+        if (isShared && events is [var only])
+        {
+            _attempt = Write(only, $"FROM ({locked}) t WHERE NOT {EventFanout.HasUnrouted(tenantId)}");
+            return;
+        }
+        _locked = transaction.Add<long>(locked);
+        _candidates = Array.ConvertAll(events, one => (one, Find(one)));
     }
 
-    private sealed record Candidate(StoredEvent Event, EventIdentity Identity, List<Found> Rows);
-
-    /// <param name="Earlier">The stored event of the same id, with one of its runs; null if there is none.</param>
-    private sealed record Found(long Revision, bool IsUnchanged, Known? Earlier);
-
-    private sealed record Known(long ContentHash, bool HasData, string? Deployment);
-
-    private long Revision => _candidates[0].Rows[0].Revision;
-
-    /// <summary>Adds the events. The transaction must have been flushed.</summary>
-    /// <returns>Null if there is no such tenant, or if it cannot be in a shared transaction.</returns>
-    /// <exception cref="ProgramSuspendedException">The tenant has been moved, or is being imported.</exception>
-    public async ValueTask<List<Publication>?> CompleteAsync(DateTimeOffset now)
+    /// <summary>Adds the remaining statements.</summary>
+    /// <returns>
+    /// What has become of the first events, once the transaction is committed. It is empty if the subscribers have
+    /// changed, or if the events need a transaction of their own.
+    /// </returns>
+    public IEnumerable<Publication> Complete()
     {
-        if (_locked.Rows is not [long tenant])
-            return null;
-        KnownSubscribers? subscribers = FindCached();
-        if (_isShared && subscribers is not { AreMany: false })
-            return null;
-        subscribers ??= await ReadSubscribersAsync(tenant);
-        if (subscribers is null)
-            throw new ProgramSuspendedException(
-                $"Tenant {_tenant} has been moved, or is being imported, so the event was not stored. Publish it "
-                    + "again where the tenant is imported, once that is complete. `iridium resume --all` calls a move "
-                    + "off, if no other copy of the tenant runs."
-            );
-        List<Publication> publications = [];
-        int routes = 0;
-        foreach (Candidate candidate in _candidates)
+        if (_attempt is not null)
         {
-            Publication publication = Append(tenant, candidate, subscribers.All, now);
-            publications.Add(publication);
-            routes += publication.Routes.Length;
-            if (routes >= MaxBatchRoutes || publication.Rejection is not null)
+            if (_attempt.Insert.Count > 0)
+                QueueRest(_attempt);
+            return new[] { _attempt }.Where(one => one.Insert.Count > 0).Select(Describe);
+        }
+        List<Publication> publications = [];
+        foreach ((AddressedEvent one, SqlQuery<Found> found) in _locked?.Count > 0 ? _candidates : [])
+        {
+            publications.Add(Append(one, found.Rows[0]));
+            if (publications[^1] is { Rejection: not null } or { IsUnrouted: true })
                 break;
         }
         return publications;
     }
 
+    /// <summary>Adds an event whose id is new, with all its runs. The transaction holds the tenant's lock.</summary>
+    public Publication Store(AddressedEvent addressed)
+    {
+        Written written = Write(addressed, from: null);
+        QueueRest(written);
+        return Describe(written);
+    }
+
     private static Publication Reject(IridiumException rejection) =>
         new(IsDuplicate: false, [], []) { Rejection = rejection };
 
-    /// <summary>Returns what becomes of an event whose id is known; null if it is routed.</summary>
-    private static Publication? FindRepetition(Candidate candidate, Known[] earlier)
+    private SqlQuery<Found> Find(AddressedEvent addressed) =>
+        transaction.Add(
+            $"""
+            SELECT e.content_hash, {EventFanout.HasUnrouted(tenantId)} AS has_unrouted,
+                e.data IS NOT NULL AND (SELECT 1 FROM iridium_run r {Db.Index("iridium_run_event")}
+                    WHERE r.tenant = e.tenant AND r.event = e.number LIMIT 1) IS NULL AS is_unheard
+            FROM (SELECT 1) one LEFT JOIN iridium_event e ON {EventLog.Is($"{tenantId}", addressed.Identity)}
+            """,
+            row => new Found(row.LongOrNull("content_hash"), row.Bool("is_unheard"), row.Bool("has_unrouted"))
+        );
+
+    private Publication Append(AddressedEvent addressed, Found found)
     {
-        StoredEvent published = candidate.Event;
-        if (earlier is [var first, ..] && first.ContentHash != candidate.Identity.ContentHash)
+        (StoredEvent published, Addressee[] addressees) = addressed;
+        bool isKnown = found.ContentHash is not null;
+        if (isKnown && found.ContentHash != addressed.Identity.ContentHash)
             return Reject(
                 new IdempotencyKeyConflictException(
                     $"The source '{published.Source}' has already used the id '{published.Id}' for an event with "
                         + "another type or subject. This one was not stored. Give each event an id of its own."
                 )
             );
-        if (earlier is not [{ HasData: false } or { Deployment: not null }, ..])
-            return null;
-        IEnumerable<string> deployments = earlier.Select(one => one.Deployment).OfType<string>();
-        return new(IsDuplicate: true, [.. deployments.Distinct().Order(StringComparer.Ordinal)], []);
-    }
-
-    private Candidate Find(StoredEvent published, bool checksRevision)
-    {
-        var identity = EventIdentity.Of(published);
-        SqlText revision = SqlText.If(
-            checksRevision,
-            $"{Revisions.Current} AS revision, {Revisions.IsUnchanged(_tenant, _cached?.Revision)} AS is_unchanged",
-            $"0 AS revision, FALSE AS is_unchanged"
-        );
-        SqlText query = $"""
-            SELECT {revision}, e.content_hash, e.data IS NOT NULL AS has_data, r.deployment
-            FROM (SELECT 1) one LEFT JOIN iridium_event e ON {EventLog.Is(TenantTable.IdOf(_tenant), identity)}
-            LEFT JOIN iridium_run r {Db.Index("iridium_run_event")} ON r.tenant = e.tenant AND r.event = e.number
-            """;
-        SqlQuery<Found> found = _transaction.Add(query, row => new Found(
-            row.Long("revision"),
-            row.Bool("is_unchanged"),
-            ToKnown(row)
-        ));
-        return new Candidate(published, identity, found.Rows);
-
-        static Known? ToKnown(SqlRow row) =>
-            row.LongOrNull("content_hash") is { } hash
-                ? new(hash, row.Bool("has_data"), row.TextOrNull("deployment"))
-                : null;
-    }
-
-    private KnownSubscribers? FindCached()
-    {
-        if (!_candidates[0].Rows[0].IsUnchanged || _cached!.Generation != _database.Generation)
-            return null;
-        _cached.Revision = Revision;
-        return _cached;
-    }
-
-    /// <returns>Null if the tenant has been moved, or is being imported.</returns>
-    private async ValueTask<KnownSubscribers?> ReadSubscribersAsync(long tenant)
-    {
-        SqlQuery<Subscriber> subscribers = EventRouter.ReadSubscribers(_transaction, $"{tenant}");
-        if (await _transaction.FindAsync<bool>($"SELECT {PauseTable.IsFrozen($"{tenant}")}"))
-            return null;
-        var known = new KnownSubscribers(_database.Generation, subscribers.Rows) { Revision = Revision };
-        _log.Subscribers.Set(_tenant, _tenant, known);
-        return known;
-    }
-
-    private Publication Append(long tenant, Candidate candidate, List<Subscriber> subscribers, DateTimeOffset now)
-    {
-        (StoredEvent published, EventIdentity identity, List<Found> rows) = candidate;
-        Known[] earlier = [.. rows.Select(row => row.Earlier).OfType<Known>()];
-        if (FindRepetition(candidate, earlier) is { } repetition)
-            return repetition;
-        long salt = _database.Environment.NewAscendingId();
-        (EventRoute Route, Subscriber Subscriber)[] all =
-        [
-            .. subscribers.SelectMany(one => one.Route(published, salt), (one, route) => (route, one)),
-        ];
-        if (all.Length > MaxRoutes)
+        // The original may be among the unrouted events, and this acknowledges it.
+        if (isKnown && !(found.IsUnheard && addressees.Length > 0))
+            return new(IsDuplicate: true, [], []) { IsUnrouted = found.HasUnrouted };
+        if (addressees.Length > MaxHandlers)
             return Reject(
                 new QuotaExceededException(
                     "MaxEventHandlers",
-                    $"The event has {all.Length:N0} handlers, and the limit is {MaxRoutes:N0}. Delete some of them."
+                    $"The event has more than {MaxHandlers:N0} handlers, which is the limit. Delete some of them."
                 )
             );
+        if (!isKnown && !found.HasUnrouted && addressees.Length <= EventFanout.MaxRoutes)
+            return Store(addressed);
         // The handlers of a repetition get the stored original, whose data can differ.
-        byte[]? whole = earlier.Length == 0 ? published.ToByteArray() : null;
-        if (whole is not null)
-            _log.Insert(_transaction, tenant, identity, published, whole, now);
-        var routed = new RoutedEvent(tenant, EventLog.NumberOf(tenant, identity), published, now);
-        List<IEnumerable<InboxPage>> pages = [];
-        foreach ((EventRoute route, Subscriber subscriber) in all)
+        log.Fanout.Add(transaction, tenantId, published, now);
+        return new(isKnown, [], []) { IsUnrouted = true };
+    }
+
+    /// <summary>Adds an event. On PostgreSQL, the same statement adds the rows of its first handler.</summary>
+    /// <param name="from">The rest of a query that has a row if the event is to be stored; null for always.</param>
+    private Written Write(AddressedEvent addressed, SqlText? from)
+    {
+        (StoredEvent header, Addressee[] addressees) = addressed;
+        SqlText insert = log.Insert(tenantId, addressed.Identity, header, addressed.Whole, now, from);
+        if (addressees is not [var first, ..] || !transaction.CanChainWrites)
+            return new(addressed, transaction.Add<long>($"{insert} RETURNING number"), []);
+        var routed = new RoutedEvent(tenantId, $"e.number", header, now);
+        SqlQuery<QueuedEvent> all = EventRouter.Add(transaction, routed, first.Route, first.Subscriber.Routing, insert);
+        return new(addressed, all, [all]);
+    }
+
+    private void QueueRest(Written written)
+    {
+        SqlText number = EventLog.NumberOf(tenantId, written.Event.Identity);
+        var routed = new RoutedEvent(tenantId, number, written.Event.Event, now);
+        foreach ((EventRoute route, Subscriber subscriber) in written.Event.Addressees[written.Queued.Count..])
+            written.Queued.Add(EventRouter.Add(transaction, routed, route, subscriber.Routing));
+    }
+
+    private Publication Describe(Written written)
+    {
+        byte[] whole = written.Event.Whole;
+        EventRoute[] routes = Array.ConvertAll(written.Event.Addressees, one => one.Route);
+        return new(IsDuplicate: false, [.. routes.Select(route => route.Deployment).Distinct()], routes)
         {
-            List<QueuedEvent> queued = EventRouter.Add(_transaction, routed, route, subscriber.Routing).Rows;
-            if (whole?.Length <= InboxTable.MaxSmallBytes && route.IsPlain)
-                pages.Add(queued.Select(row => PageOf(row, route, subscriber, whole)));
-        }
-        EventRoute[] added = [.. all.Select(one => one.Route)];
-        string[] deployments = [.. added.Select(route => route.Deployment).Distinct()];
-        return new(IsDuplicate: earlier.Length > 0, deployments, added) { Pages = pages.SelectMany(page => page) };
+            Pages =
+                from one in written.Event.Addressees.Zip(written.Queued)
+                where one.First.Route.IsPlain && whole.Length <= InboxTable.MaxSmallBytes
+                from queued in one.Second.Rows
+                select PageOf(queued, one.First.Route, one.First.Subscriber, whole),
+        };
     }
 
     private InboxPage PageOf(QueuedEvent queued, EventRoute route, Subscriber subscriber, byte[] whole)
     {
-        var target = new ProgramId(_tenant, route.Target);
+        var target = new ProgramId(tenant, route.Target);
         var row = new InboxRow(target, route.IdempotencyKey, InboxKind.Event, queued.Number, Revision: 0)
         {
             Function = route.Function,

@@ -31,6 +31,9 @@ internal sealed record Publication(bool IsDuplicate, string[] Deployments, Event
     /// <summary>Why it was not stored; otherwise null.</summary>
     public IridiumException? Rejection { get; init; }
 
+    /// <summary>Whether it must not be acknowledged before <see cref="EventFanout"/> has finished.</summary>
+    public bool IsUnrouted { get; init; }
+
     /// <summary>Once it is committed, the whole queues of its plain handlers, which therefore need no read.</summary>
     public IEnumerable<InboxPage> Pages { get; init; } = [];
 }
@@ -44,11 +47,8 @@ internal sealed class EventLog(SqlDatabase database)
     /// </summary>
     public const int WebhookDivisor = 10;
 
-    /// <summary>A tenant that has more events at once gains little from sharing a transaction with others.</summary>
-    private const int MaxSharedEvents = 4;
-
-    /// <summary>Beyond this many handlers, the further tenants of a shared transaction get their own.</summary>
-    private const int MaxSharedRoutes = 4 * EventAppender.MaxBatchRoutes;
+    /// <summary>A tenant that adds more events or runs at once gains little from sharing a transaction.</summary>
+    private const int MaxShared = 8;
 
     /// <summary>About what an event, a run and a row of the inbox each take besides their data.</summary>
     public const int RowBytes = 300;
@@ -69,6 +69,7 @@ internal sealed class EventLog(SqlDatabase database)
     private static readonly SqlText IsFinished = $"""
         NOT EXISTS (SELECT 1 FROM iridium_run u {Db.Index("iridium_run_event")}
             WHERE u.tenant = e.tenant AND u.event = e.number AND {SqlText.Raw(StoreTable.KeepsEvent)})
+            AND NOT EXISTS (SELECT 1 FROM iridium_fanout f WHERE f.tenant = e.tenant AND f.event = e.number)
             AND NOT {PauseTable.IsFrozen($"e.tenant")}
         """;
 
@@ -81,7 +82,14 @@ internal sealed class EventLog(SqlDatabase database)
             AND p.tenant = r.tenant AND p.name = r.program
         """;
 
-    private sealed record Share(string Tenant, StoredEvent[] Events, DateTimeOffset Now);
+    private sealed record Share(KnownSubscribers Known, AddressedEvent[] Events, DateTimeOffset Now)
+    {
+        public int Routes => Events.Sum(one => one.Addressees.Length);
+
+        public bool IsSmall =>
+            Math.Max(Events.Length, Routes) <= MaxShared
+            && Events.Sum(one => one.Whole.Length) <= InboxTable.MaxSmallBytes;
+    }
 
     private sealed record Logged(DateTimeOffset PublishedAt, long Number);
 
@@ -93,14 +101,18 @@ internal sealed class EventLog(SqlDatabase database)
     /// <summary>For how long an event is kept after its last run, if its tenant's budget for history allows.</summary>
     public TimeSpan Retention { get; init; } = IdRetention;
 
-    /// <summary>The subscribers of each tenant, as its latest publication has read them.</summary>
-    public FairCache<KnownSubscribers> Subscribers =>
-        LazyInitializer.EnsureInitialized(ref field, () =>
-            new(16 << 20, known => known.Bytes, database.Environment.Time)
-        );
+    public SubscriberCache Subscribers => LazyInitializer.EnsureInitialized(ref field, () => new(database));
 
-    private Batcher<Share, List<Publication>?> Shared =>
-        LazyInitializer.EnsureInitialized(ref field, () => new(database, database.Lanes, AppendSharedAsync));
+    public EventFanout Fanout => new(database, this);
+
+    private Batcher<Share, IEnumerable<Publication>> Shared =>
+        LazyInitializer.EnsureInitialized(ref field, () =>
+            new(database, database.Lanes, (account, shares) => WriteAsync(account, shares, isShared: true))
+            {
+                BytesOf = share => FairQueue.CostOf(rows: 2 * share.Routes, bytes: 0),
+                MaxCost = FairQueue.CostOf(rows: 16 * EventFanout.MaxRoutes, bytes: 0),
+            }
+        );
 
     public static SqlQuery<StoredEvent> ReadHeader(SqlTransaction transaction, long tenant, long number) =>
         transaction.Add(
@@ -123,76 +135,118 @@ internal sealed class EventLog(SqlDatabase database)
         DateTimeOffset now
     )
     {
-        // A repetition must see its original in the store, so it is left to the next transaction.
-        HashSet<(string, string)> ids = [];
-        StoredEvent[] distinct =
-        [
-            .. events.Take(EventAppender.MaxBatchRoutes).TakeWhile(one => ids.Add((one.Source, one.Id))),
-        ];
-        bool isSmall =
-            distinct.Length <= MaxSharedEvents
-            && distinct.Sum(one => one.CalculateSize()) <= InboxTable.MaxSmallBytes
-            && Subscribers.Find(tenant) is { AreMany: false };
-        if (
-            isSmall
-            && await Shared.RunAsync(tenant, new Share(tenant, distinct, now)).ConfigureAwait(false) is { } shared
-        )
-            return shared;
-        return await AppendAloneAsync(tenant, distinct, now).ConfigureAwait(false);
+        while (true)
+        {
+            KnownSubscribers known = await RequireSubscribersAsync(tenant).ConfigureAwait(false);
+            var share = new Share(known, [.. Address(known, events)], now);
+            List<Publication> stored = share.IsSmall
+                ? [.. await Shared.RunAsync(tenant, share).ConfigureAwait(false)]
+                : [];
+            if (stored.Count == 0)
+                stored = [.. (await WriteAsync(tenant, [share], isShared: false).ConfigureAwait(false))[0]];
+            for (int index = 0; index < stored.Count; index++)
+                stored[index] = await FinishAsync(share, share.Events[index], stored[index]).ConfigureAwait(false);
+            if (stored.Count > 0)
+                return stored;
+            Subscribers.Forget(tenant);
+        }
     }
 
-    /// <returns>Null for each tenant that needs a transaction of its own.</returns>
-    private Task<List<Publication>?[]> AppendSharedAsync(SqlAccount shared, Share[] shares) =>
-        database.WriteAsync(shared, "publish", async transaction =>
-        {
-            transaction.KeepPlans();
-            EventAppender[] appenders = Array.ConvertAll(shares, share => new EventAppender(
-                this,
-                database,
-                transaction,
-                share.Tenant,
-                share.Events,
-                isShared: true
-            ));
-            await transaction.FlushAsync();
-            var appended = new List<Publication>?[shares.Length];
-            int routes = 0;
-            // A second share of a tenant has looked for repetitions before the first was added.
-            foreach ((int index, Share share) in shares.Index().DistinctBy(one => one.Item.Tenant))
-            {
-                appended[index] = await appenders[index].CompleteAsync(share.Now);
-                routes += appended[index]?.Sum(one => one.Routes.Length) ?? 0;
-                if (routes >= MaxSharedRoutes)
-                    break;
-            }
-            return appended;
-        });
+    private async ValueTask<KnownSubscribers> RequireSubscribersAsync(string tenant)
+    {
+        KnownSubscribers? known;
+        while ((known = await Subscribers.FindAsync(tenant).ConfigureAwait(false)) is null)
+            await database.WriteAsync(tenant, "tenant", CreateAsync).ConfigureAwait(false);
+        return !known.IsFrozen
+            ? known
+            : throw new ProgramSuspendedException(
+                $"Tenant {tenant} has been moved, or is being imported, so the event was not stored. Publish it "
+                    + "again where the tenant is imported, once that is complete. `iridium resume --all` calls a move "
+                    + "off, if no other copy of the tenant runs."
+            );
 
-    private Task<List<Publication>> AppendAloneAsync(string tenant, StoredEvent[] distinct, DateTimeOffset now) =>
-        database.WriteAsync(tenant, "publish", async transaction =>
+        async ValueTask<bool> CreateAsync(SqlTransaction transaction)
         {
-            if (await TryAppendAsync(transaction, tenant, distinct, now) is { } appended)
-                return appended;
             // A late event must not bring back a tenant that has been deleted.
-            if (!await DeletionLog.IsTenantDeletedAsync(transaction, tenant))
-                TenantTable.Create(transaction, tenant);
-            return await TryAppendAsync(transaction, tenant, distinct, now)
-                ?? throw new ProgramNotFoundException(
+            if (await DeletionLog.IsTenantDeletedAsync(transaction, tenant))
+                throw new ProgramNotFoundException(
                     $"Tenant {tenant} has been deleted, so the event was not stored. If it has moved, publish it "
                         + "where it is now. To use its name again, deploy something or set its limits."
                 );
+            TenantTable.Create(transaction, tenant);
+            return true;
+        }
+    }
+
+    /// <summary>Chooses the handlers of those events that fit into one transaction.</summary>
+    private IEnumerable<AddressedEvent> Address(KnownSubscribers known, IEnumerable<StoredEvent> events)
+    {
+        // A repetition must see its original in the store, so it is left to the next transaction.
+        HashSet<(string, string)> ids = [];
+        int routes = 0;
+        foreach (StoredEvent published in events.TakeWhile(one => ids.Add((one.Source, one.Id))))
+        {
+            long salt = database.Environment.NewAscendingId();
+            var all = known.All.SelectMany(
+                one => one.Route(published, salt),
+                (one, route) => new Addressee(route, one)
+            );
+            var addressed = new AddressedEvent(published, [.. all.Take(EventAppender.MaxHandlers + 1)]);
+            yield return addressed;
+            routes += Math.Max(addressed.Addressees.Length, 1);
+            if (routes >= EventFanout.MaxRoutes)
+                break;
+        }
+    }
+
+    private Task<IEnumerable<Publication>[]> WriteAsync(SqlAccount account, Share[] shares, bool isShared) =>
+        database.WriteAsync(account, "publish", async transaction =>
+        {
+            transaction.KeepPlans();
+            List<EventAppender> appenders = [];
+            HashSet<string> tenants = [];
+            foreach (Share share in shares)
+            {
+                appenders.Add(
+                    new EventAppender(this, transaction, share.Known.Tenant, share.Known.TenantId, share.Now)
+                );
+                // A second share of a tenant would look for repetitions before the first is added.
+                if (tenants.Add(share.Known.Tenant))
+                    appenders[^1].Begin(share.Known, share.Events, isShared);
+            }
+            if (appenders.Exists(appender => appender.NeedsResults))
+                await transaction.FlushAsync();
+            return appenders.Select(appender => appender.Complete()).ToArray();
         });
 
-    /// <summary>Adds an event unless its id is known.</summary>
+    /// <summary>Creates the runs that an event's transaction has left, and finds who has got a repeated one.</summary>
+    private async ValueTask<Publication> FinishAsync(Share share, AddressedEvent addressed, Publication publication)
+    {
+        if (publication is { IsUnrouted: false, IsDuplicate: false })
+            return publication;
+        (string tenant, long id) = (share.Known.Tenant, share.Known.TenantId);
+        EventRoute[] added = publication.IsUnrouted
+            ? await Fanout.FinishAsync(tenant, share.Now).ConfigureAwait(false)
+            : [];
+        SqlText served = $"""
+            SELECT DISTINCT {Db.Unindexed("deployment")} FROM iridium_run {Db.Index("iridium_run_event")}
+            WHERE tenant = {id} AND event = {NumberOf(id, addressed.Identity)} LIMIT {EventAppender.MaxHandlers:literal}
+            """;
+        IReadOnlyList<string> deployments = await database.QueryAsync<string>(tenant, served).ConfigureAwait(false);
+        return new(publication.IsDuplicate, [.. deployments.Order(StringComparer.Ordinal)], added);
+    }
+
+    /// <summary>Returns the statement that adds an event unless its id is known.</summary>
     /// <param name="whole">The serialized event.</param>
+    /// <param name="from">The rest of a query that has a row if the event is to be stored; null for always.</param>
     /// <param name="isImported">Whether it keeps its time, although the log has later events.</param>
-    public void Insert(
-        SqlTransaction transaction,
+    public SqlText Insert(
         long tenant,
         EventIdentity identity,
         StoredEvent header,
         byte[] whole,
         DateTimeOffset publishedAt,
+        SqlText? from = null,
         bool isImported = false
     )
     {
@@ -222,12 +276,10 @@ internal sealed class EventLog(SqlDatabase database)
             ORDER BY published_at DESC LIMIT 1
             """;
         SqlText at = SqlText.If(!isImported, $"COALESCE(({latest}), {publishedAt})", $"{publishedAt}");
-        transaction.Add(
-            $"""
-            INSERT INTO iridium_event ({columns:names}, published_at) VALUES ({columns:values}, {at})
+        return $"""
+            INSERT INTO iridium_event ({columns:names}, published_at) SELECT {columns:values}, {at} {from ?? Db.Once}
             ON CONFLICT (tenant, id_hash, source_hash) DO NOTHING
-            """
-        );
+            """;
     }
 
     /// <summary>Removes a tenant's handled events and finished runs from before a time, in pages.</summary>
@@ -248,11 +300,7 @@ internal sealed class EventLog(SqlDatabase database)
             continue;
         IAsyncEnumerable<Logged> oldest = Paging.ReadAllAsync<Logged>(RemovalPage, ReadAfter, CancellationToken.None);
         await foreach (long[] page in oldest.Select(one => one.Number).Chunk(RemovalPage).ConfigureAwait(false))
-            await database
-                .DeleteAsync(NodeTask.Housekeeping, transaction =>
-                    RemoveAsync(transaction, tenant, page, endedBy: null)
-                )
-                .ConfigureAwait(false);
+            await RemoveAsync(tenant, page, endedBy: null).ConfigureAwait(false);
 
         Task<IReadOnlyList<Logged>> ReadAfter(Logged? last) =>
             database.QueryAsync<Logged>(
@@ -284,23 +332,21 @@ internal sealed class EventLog(SqlDatabase database)
     {
         SqlText aged = $"""
             SELECT tenant, number, (SELECT MAX(u.ended_at) FROM iridium_run u {Db.Index("iridium_run_event")}
-                WHERE u.tenant = e.tenant AND u.event = e.number) AS ended_at
+                WHERE u.tenant = e.tenant AND u.event = e.number AND e.data IS NOT NULL) AS ended_at
             FROM iridium_event e WHERE expires_at <= {now} ORDER BY expires_at LIMIT {RemovalPage}
             """;
         IReadOnlyList<Aged> page = await database.QueryAsync<Aged>(NodeTask.Housekeeping, aged).ConfigureAwait(false);
+        DateTimeOffset cutoff = HistoryRetention.Cutoff(now, Retention);
         foreach (IGrouping<long, Aged> ofTenant in page.GroupBy(one => one.Tenant))
-            await database
-                .DeleteAsync(NodeTask.Housekeeping, transaction =>
-                    ExpireAsync(transaction, ofTenant.Key, [.. ofTenant])
-                )
+        {
+            long[] numbers = [.. ofTenant.Where(one => !(one.EndedAt > cutoff)).Select(one => one.Number)];
+            await RemoveAsync(ofTenant.Key, numbers, cutoff, last => Expire(last, ofTenant.Key, [.. ofTenant], numbers))
                 .ConfigureAwait(false);
+        }
         return page.Count == RemovalPage;
 
-        async ValueTask<bool> ExpireAsync(SqlTransaction transaction, long tenant, Aged[] events)
+        void Expire(SqlTransaction transaction, long tenant, Aged[] events, long[] numbers)
         {
-            DateTimeOffset cutoff = HistoryRetention.Cutoff(now, Retention);
-            long[] numbers = [.. events.Where(one => !(one.EndedAt > cutoff)).Select(one => one.Number)];
-            await RemoveAsync(transaction, tenant, numbers, endedBy: cutoff);
             // A clock that was ahead must not keep the sweep from an event for good, so it waits a day at most.
             DateTimeOffset tomorrow = now.AddDays(1);
             foreach (Aged recent in events.Where(one => one.EndedAt > cutoff))
@@ -323,7 +369,6 @@ internal sealed class EventLog(SqlDatabase database)
                 WHERE {isInPage}
                 """
             );
-            return true;
         }
     }
 
@@ -342,22 +387,46 @@ internal sealed class EventLog(SqlDatabase database)
 
     /// <summary>Leaves only the ids of those of some events that are finished.</summary>
     /// <param name="endedBy">An event stays if one of its runs has ended later; null if that does not matter.</param>
-    private static async ValueTask<int> RemoveAsync(
-        SqlTransaction transaction,
+    /// <param name="finish">Adds statements to the last transaction.</param>
+    private async Task RemoveAsync(
         long tenant,
         long[] numbers,
+        DateTimeOffset? endedBy,
+        Action<SqlTransaction>? finish = null
+    )
+    {
+        do numbers = await database.DeleteAsync(NodeTask.Housekeeping, StepAsync).ConfigureAwait(false);
+        while (numbers.Length > 0);
+
+        async ValueTask<long[]> StepAsync(SqlTransaction transaction)
+        {
+            long[] rest = await RemovePageAsync(transaction, tenant, numbers, endedBy);
+            if (rest.Length == 0)
+                finish?.Invoke(transaction);
+            return rest;
+        }
+    }
+
+    /// <returns>The events that are left for another transaction.</returns>
+    private static async ValueTask<long[]> RemovePageAsync(
+        SqlTransaction transaction,
+        long tenant,
+        long[] all,
         DateTimeOffset? endedBy
     )
     {
+        RunPage page = await RunPage.FindAsync(transaction, Db.Hidden(tenant), all);
+        long[] numbers = page.Events;
         SqlText isDone = $"""
             {IsFinished} AND NOT EXISTS (SELECT 1 FROM iridium_run u {Db.Index("iridium_run_event")}
-                WHERE u.tenant = e.tenant AND u.event = e.number AND u.ended_at > {endedBy})
+                WHERE u.tenant = e.tenant AND u.event = e.number AND u.ended_at > {endedBy} AND e.data IS NOT NULL)
             """;
         // An event's own instances have copies of it, and only its runs lead an erasure to them.
         List<long> own = await transaction.QueryAsync<long>(
             $"""
             SELECT p.instance FROM iridium_event e CROSS JOIN {RunsWithPrograms}
             WHERE e.tenant = {Db.Hidden(tenant)} AND e.number IN {numbers} AND {isDone} AND {IsOwnInstance}
+            LIMIT {RunPage.MaxRuns:literal}
             """
         );
         List<LockedProgram> ended = await Deletions.LockAsync(transaction, own);
@@ -369,37 +438,28 @@ internal sealed class EventLog(SqlDatabase database)
         TenantTable.Lock(transaction, tenant);
         Deletions.Delete(transaction, ended);
         numbers = [.. numbers.Except(await SubjectEraser.FindNeededAsync(transaction, tenant, numbers))];
+        // An event goes before its runs, or a redelivery would repeat them. The sweep continues after a crash.
+        SqlText staysDue = SqlText.If(page.End is not null, $", expires_at = {DateTimeOffset.UnixEpoch}");
         List<long> finished = await transaction.QueryAsync<long>(
             $"""
             UPDATE iridium_event AS e
-            SET {KeepOnlyId}
+            SET {KeepOnlyId} {staysDue}
             WHERE tenant = {Db.Hidden(tenant)} AND number IN {numbers} AND {isDone}
                 AND NOT EXISTS (SELECT 1 FROM {RunsWithPrograms} WHERE {IsOwnInstance})
             RETURNING number
             """
         );
-        RunTable.DeleteOfEvents(transaction, tenant, [.. finished]);
-        return finished.Count;
-    }
-
-    /// <summary>Does what <see cref="AppendAsync"/> does, as a part of a transaction.</summary>
-    /// <returns>Null if there is no such tenant.</returns>
-    public async ValueTask<List<Publication>?> TryAppendAsync(
-        SqlTransaction transaction,
-        string name,
-        StoredEvent[] events,
-        DateTimeOffset now
-    )
-    {
-        var appender = new EventAppender(this, database, transaction, name, events, isShared: false);
-        await transaction.FlushAsync();
-        return await appender.CompleteAsync(now);
+        transaction.Add($"DELETE {(page with { Events = [.. finished] }).From}");
+        return page.End is not null && ended.Count + finished.Count > 0 ? all : [.. all.Except(page.Events)];
     }
 
     /// <summary>Deletes the oldest ids of each webhook, and of the other events, that exceed their limits.</summary>
     public async Task TrimIdsAsync(long tenant)
     {
-        SqlText ids = $"FROM iridium_event WHERE tenant = {tenant} AND data IS NULL";
+        SqlText ids = $"""
+            FROM iridium_event
+            WHERE tenant = {tenant} AND data IS NULL AND COALESCE(expires_at > {DateTimeOffset.UnixEpoch}, TRUE)
+            """;
         int most = database.Storage.MaxEventIds;
         SqlText surplus = $"COUNT(*) - CASE WHEN webhook IS NULL THEN {most} ELSE {most / WebhookDivisor} END";
         SqlText query =

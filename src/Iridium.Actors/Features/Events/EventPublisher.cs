@@ -18,7 +18,7 @@ internal sealed class EventPublisher(
 {
     /// <summary>A transaction takes no further event beyond these sizes, because it delays others on SQLite.</summary>
     private const int MaxBatchBytes = 4 << 20,
-        MaxBatchEvents = EventAppender.MaxBatchRoutes;
+        MaxBatchEvents = EventFanout.MaxRoutes;
 
     /// <summary>About what writing the run and the inbox's row for one handler takes.</summary>
     private static readonly TimeSpan RouteTime = TimeSpan.FromMilliseconds(0.2);
@@ -78,6 +78,27 @@ internal sealed class EventPublisher(
             lock (_queues)
                 Array.ForEach(all, pending => pending.Event = null);
         }
+    }
+
+    /// <summary>Charges an event that has just been committed, and starts its delivery.</summary>
+    /// <param name="latestDeletion">See <see cref="InboxPage.LatestDeletion"/>.</param>
+    public void Deliver(
+        ProgramStore store,
+        Tenant owner,
+        StoredEvent published,
+        Publication publication,
+        long latestDeletion
+    )
+    {
+        // An event is unfinished work until its runs have ended, and history from then on.
+        long size = published.CalculateSize() + EventLog.RowBytes * (1 + 2L * publication.Routes.Length);
+        store.Database.Storage.Add(owner.Name, publication.Routes.Length > 0 ? size : 0, size);
+        // A client does not wait for fuel, so its debt could otherwise stop the tenant's programs for hours.
+        if (published.IsOccurrence)
+            owner.Pay(RouteTime);
+        else if (IsOfProgram(published) || !(owner.FuelRate?.Delay > MaxDebtOfClients))
+            owner.Pay(publication.Routes.Length * RouteTime);
+        delivery.Deliver(owner.Name, publication, latestDeletion);
     }
 
     private static bool IsOfProgram(StoredEvent published) =>
@@ -192,13 +213,7 @@ internal sealed class EventPublisher(
             .ConfigureAwait(false);
         foreach (((Pending pending, StoredEvent published), Publication publication) in batch.Zip(written))
         {
-            // An event is unfinished work until its runs have ended, and history from then on.
-            long size = pending.Bytes + 2 * EventLog.RowBytes * publication.Routes.Length;
-            store.Database.Storage.Add(tenant, publication.Routes.Length > 0 ? size : 0, size);
-            // A client does not wait for fuel, so its debt could otherwise stop the tenant's programs for hours.
-            if (IsOfProgram(published) || !(owner.FuelRate?.Delay > MaxDebtOfClients))
-                owner.Pay(publication.Routes.Length * RouteTime);
-            delivery.Deliver(tenant, publication, latestDeletion);
+            Deliver(store, owner, published, publication, latestDeletion);
             if (publication.Rejection is { } rejection)
                 pending.Fail(rejection);
             else

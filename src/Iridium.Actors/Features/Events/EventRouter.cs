@@ -35,6 +35,8 @@ internal sealed record QueuedEvent(long Number, long Position, long Event, DateT
 /// </remarks>
 internal sealed class EventRouter(SqlDatabase database)
 {
+    public const int SubscriberPage = 256;
+
     /// <summary>The rows that one transaction discards or deletes.</summary>
     private const int CancelPage = 1000;
 
@@ -48,10 +50,12 @@ internal sealed class EventRouter(SqlDatabase database)
 
     /// <summary>Reads the deployments that get events, which the disabled ones do not.</summary>
     /// <param name="deployment">Null for all that have handlers.</param>
+    /// <param name="after">The name after which a page of those begins; null for all.</param>
     public static SqlQuery<Subscriber> ReadSubscribers(
         SqlTransaction transaction,
         SqlText tenant,
-        string? deployment = null
+        string? deployment = null,
+        string? after = null
     ) =>
         transaction.Add(
             $"""
@@ -61,7 +65,11 @@ internal sealed class EventRouter(SqlDatabase database)
                 AND COALESCE({DeploymentStates.Of($"d.tenant", $"d.name")}, 'active') <> 'disabled'
                 AND d.version = (
                     SELECT MAX(v.version) FROM iridium_deployment v WHERE v.tenant = d.tenant AND v.name = d.name)
-            ORDER BY d.name
+            {SqlText.If(
+                after is null,
+                $"ORDER BY d.name",
+                $"AND d.name > {after} ORDER BY d.name LIMIT {SubscriberPage:literal}"
+            )}
             """,
             row => new Subscriber(
                 row.Text("name"),
@@ -72,23 +80,34 @@ internal sealed class EventRouter(SqlDatabase database)
 
     /// <summary>Adds an event's run and its row for one handler. The transaction must hold the tenant's lock.</summary>
     /// <param name="routing">See <see cref="InboxRow.Routing"/>.</param>
+    /// <param name="insert">Inserts the event <c>e</c> in the same statement. If it does not, nothing is added.</param>
     public static SqlQuery<QueuedEvent> Add(
         SqlTransaction transaction,
         RoutedEvent routed,
         EventRoute route,
-        long routing
+        long routing,
+        SqlText? insert = null
     )
     {
-        SqlText run = RunTable.Queue(transaction, routed, route);
+        SqlText with = SqlText.Empty;
+        SqlText run = $"r";
+        if (insert is null)
+            run = $"iridium_run WHERE {RunTable.Queue(transaction, routed, route)}";
+        else
+            with = $"""
+                WITH e AS ({insert} RETURNING number),
+                    r AS ({RunTable.InsertQueued(routed, route, $"FROM e")} RETURNING *)
+                """;
         string? subjectTarget = route.IsPlain ? routed.Header.InstanceIn(route.Deployment) : null;
         return transaction.Add(
             $"""
+            {with}
             INSERT INTO iridium_inbox (tenant, key, kind, target, state, due_at, function, deployment, event, run,
                 position, published_at, is_serial, routing, pinned_version, is_redelivered, subject_target)
             SELECT tenant, {route.IdempotencyKey}, 'event', program, 'due', {Db.NowPlus(InboxTable.Grace)}, handler,
                 deployment, event, number, COALESCE({routed.Position}, number), started_at, {route.IsSerial},
                 {routing}, {(long?)routed.PinnedVersion}, {routed.IsRedelivered}, {subjectTarget}
-            FROM iridium_run WHERE {run} ON CONFLICT DO NOTHING RETURNING number, position, event, published_at
+            FROM {run} ON CONFLICT DO NOTHING RETURNING number, position, event, published_at
             """,
             row => new QueuedEvent(
                 row.Long("number"),

@@ -87,6 +87,8 @@ internal sealed class Redeliverer(string tenant, NodeServices node, ProgramStore
             node.Inbox.NudgeNotices(tenant);
             return calls;
         }
+        // A deployment that an event has yet to reach would seem to have missed it, and would get it twice.
+        await store.Events.Fanout.FinishAsync(tenant, node.Clock.Now).ConfigureAwait(false);
         List<ExaminedEvent> page = await _table.StepAsync(job, scope, limit, node.Clock.Now).ConfigureAwait(false);
 
         // These events were history, and are unfinished work again.

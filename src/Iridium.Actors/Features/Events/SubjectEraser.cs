@@ -34,7 +34,7 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
             if (await transaction.FindAsync<long?>($"SELECT {_tenant} AS id") is not { } id)
                 return false;
             TenantTable.ExcludeCreations(transaction, id);
-            return (await FindInstancesAsync(transaction, events: [])).Instances.Length > 0;
+            return (await FindInstancesAsync(transaction, new RunPage(_tenant, [], End: null))).Instances.Length > 0;
         });
 
     /// <summary>Removes the data of the deleted instances, and their unnamed children.</summary>
@@ -82,8 +82,8 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
     {
         SqlText logged = EventQueries.Logged(tenant, new EventQuery { Subject = subject });
         SqlText page = $"SELECT e.number {logged} {EventQueries.InOrder} LIMIT {PageSize}";
-        long[] events = [.. await transaction.QueryAsync<long>(page)];
-        Found expected = await FindInstancesAsync(transaction, events);
+        RunPage runs = await RunPage.FindAsync(transaction, _tenant, [.. await transaction.QueryAsync<long>(page)]);
+        Found expected = await FindInstancesAsync(transaction, runs);
         List<long> senders = await FindSendersAsync(transaction, expected.Targets);
         List<LockedProgram> locked = await Deletions.LockAsync(transaction, expected.Instances.Union(senders));
         List<LockedProgram> programs = locked.FindAll(program => expected.Instances.Contains(program.Instance));
@@ -93,15 +93,17 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
         if (await TryShortenQueueAsync(transaction, id, expected.Targets))
             return (0, true);
 
-        events = [.. await transaction.QueryAsync<long>(page)];
+        long[] all = [.. await transaction.QueryAsync<long>(page)];
+        runs = await RunPage.FindAsync(transaction, _tenant, all);
+        long[] events = runs.Events;
         // This waits for a commit that starts one of their handlers, so the next query sees its instance.
-        var cancelled = await EventRouter.CancelAsync(transaction, id, $"SELECT call_key {RunsOf(events)}", Reason);
+        var cancelled = await EventRouter.CancelAsync(transaction, id, $"SELECT call_key {runs.From}", Reason);
         // The events of later pages would start in a successor.
         foreach (string target in expected.Targets)
             await EventRouter.CancelAsync(transaction, id, KeysOf(target), Reason);
         foreach (string target in cancelled.Select(row => row.Target).Except(expected.Targets))
             InboxTable.Advance(transaction, _tenant, target);
-        Found current = await FindInstancesAsync(transaction, events);
+        Found current = await FindInstancesAsync(transaction, runs);
 
         Deletions.DeleteWithChildren(transaction, programs);
         // A node that has read an event already would otherwise create its instance after the erasure.
@@ -121,11 +123,14 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
         );
         foreach (LockedProgram sender in locked.ExceptBy(expected.Instances, program => program.Instance))
             RunRepairs.Release(transaction, sender.Record);
-        RunTable.DeleteOfEvents(transaction, id, events);
+        transaction.Add($"DELETE {runs.From}");
+        transaction.Add($"DELETE FROM iridium_fanout WHERE tenant = {id} AND event IN {events}");
+        if (runs.End is not null)
+            return (0, true);
         transaction.Add(
             $"UPDATE iridium_event SET {EventLog.KeepOnlyId} WHERE tenant = {Db.Hidden(id)} AND number IN {events}"
         );
-        return (events.Length, events.Length == PageSize);
+        return (events.Length, all.Length == PageSize || events.Length < all.Length);
     }
 
     /// <summary>Cancels a page of a queue that is too long to go with its instance.</summary>
@@ -136,10 +141,13 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
     /// <returns>False if all queues are short enough.</returns>
     private async ValueTask<bool> TryShortenQueueAsync(SqlTransaction transaction, long id, string[] targets)
     {
+        int cancelled = 0;
         foreach (string target in targets)
         {
-            SqlText surplus = $"{KeysOf(target)} LIMIT {PageSize} OFFSET {PageSize}";
-            if (await EventRouter.CancelAsync(transaction, id, surplus, Reason) is { Count: PageSize })
+            int kept = Math.Clamp(RunPage.MaxRuns / targets.Length, 1, PageSize);
+            SqlText surplus = $"{KeysOf(target)} LIMIT {PageSize} OFFSET {kept}";
+            cancelled += (await EventRouter.CancelAsync(transaction, id, surplus, Reason)).Count;
+            if (cancelled >= PageSize)
                 return true;
         }
         return false;
@@ -163,16 +171,13 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
 
     private SqlText KeysOf(string target) => $"SELECT n.key {InboxTable.EventsOf(_tenant, target)}";
 
-    private SqlText RunsOf(long[] events) =>
-        $"FROM iridium_run {Db.Index("iridium_run_event")} WHERE tenant = {_tenant} AND event IN {events}";
-
     /// <remarks>
     /// A subject's instance outlives its events. In a deployment without handlers for subjects, the same key can mean
     /// something else, such as order 7 instead of ticket 7.
     /// </remarks>
-    private async ValueTask<Found> FindInstancesAsync(SqlTransaction transaction, long[] events)
+    private async ValueTask<Found> FindInstancesAsync(SqlTransaction transaction, RunPage runs)
     {
-        SqlQuery<string> ofRuns = transaction.Add<string>($"SELECT DISTINCT program {RunsOf(events)}");
+        SqlQuery<string> ofRuns = transaction.Add<string>($"SELECT DISTINCT program {runs.From}");
         List<(string Name, string Handlers)> versions = await transaction.QueryAsync(
             $"SELECT DISTINCT name, handlers FROM iridium_deployment WHERE tenant = {_tenant} AND handlers IS NOT NULL",
             row => (row.Text("name"), row.Text("handlers"))

@@ -168,13 +168,11 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
         // An id that could be guessed could be taken early, which would suppress the event.
         published.Id = Convert.ToHexStringLower(store.Database.Environment.NewSecret(16));
         published.At = now;
-        // An event with too many handlers would be rejected at each sweep, and the application must still get it.
-        if (await store.Events.TryAppendAsync(transaction, name, [published], now) is [{ Rejection: { } rejection }])
-            logger.HealthEventMissed(name, $"its scripts. {rejection.Message}");
+        store.Events.Fanout.Add(transaction, tenant, published, now);
         SqlStatement dropped = HealthNotices.Add(transaction, tenant, published);
         await transaction.FlushAsync();
         if (dropped.Changes > 0)
-            logger.HealthEventMissed(name, "the application, because too many wait. Check its event handler.");
+            logger.HealthEventMissed(name);
         store.Database.Storage.Add(name, storedBytes: 0, EventLog.RowBytes + published.CalculateSize());
     }
 

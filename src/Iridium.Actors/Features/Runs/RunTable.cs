@@ -91,6 +91,14 @@ internal sealed class RunTable(SqlDatabase database)
     /// <returns>The condition that finds it.</returns>
     public static SqlText Queue(SqlTransaction transaction, RoutedEvent routed, EventRoute route)
     {
+        transaction.Add(InsertQueued(routed, route, Db.Once));
+        long key = ProgramRun.KeyOf(route.IdempotencyKey);
+        return $"tenant = {routed.Tenant} AND program = {route.Target} AND key = {key} AND retry = 0";
+    }
+
+    /// <summary>Returns the statement of <see cref="Queue"/>, for each row that a query finds.</summary>
+    public static SqlText InsertQueued(RoutedEvent routed, EventRoute route, SqlText from)
+    {
         var cause = new RunCause
         {
             Trigger = "Event",
@@ -100,17 +108,14 @@ internal sealed class RunTable(SqlDatabase database)
             EventId = routed.Header.Id,
         };
         long key = ProgramRun.KeyOf(route.IdempotencyKey);
-        transaction.Add(
-            $"""
+        return $"""
             INSERT INTO iridium_run
                 (tenant, deployment, program, key, status, event, handler, call_key, started_at, cause)
-            VALUES ({routed.Tenant}, {route.Deployment}, {route.Target}, {key}, 'queued', {routed.Number},
-                {route.Function}, {route.IdempotencyKey}, {routed.PublishedAt}, {cause.ToByteArray()})
+            SELECT {routed.Tenant}, {route.Deployment}, {route.Target}, {key}, 'queued', {routed.Number},
+                {route.Function}, {route.IdempotencyKey}, {routed.PublishedAt}, {cause.ToByteArray()} {from}
             ON CONFLICT (tenant, program, key, retry) DO UPDATE SET status = 'queued', ended_at = NULL, outcome = NULL,
                 call_key = excluded.call_key, packed_instance = NULL
-            """
-        );
-        return $"tenant = {routed.Tenant} AND program = {route.Target} AND key = {key} AND retry = 0";
+            """;
     }
 
     /// <summary>Ends runs whose rows the transaction has taken from the inbox.</summary>
@@ -205,9 +210,6 @@ internal sealed class RunTable(SqlDatabase database)
             """
         );
     }
-
-    public static void DeleteOfEvents(SqlTransaction transaction, long tenant, long[] events) =>
-        transaction.Add($"DELETE FROM iridium_run WHERE tenant = {Db.Hidden(tenant)} AND event IN {events}");
 
     /// <summary>Selects a tenant's finished runs of calls and timers, the oldest first.</summary>
     public static SqlText OldestOfCalls(long tenant) =>

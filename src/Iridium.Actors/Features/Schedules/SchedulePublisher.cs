@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Iridium.Actors.Engine.Diagnostics;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Tenants;
@@ -7,55 +8,75 @@ using Microsoft.Extensions.Logging;
 namespace Iridium.Actors.Features.Schedules;
 
 /// <summary>Publishes the due occurrences of schedules, within their tenants' limits. It is thread-safe.</summary>
+/// <remarks>
+/// Each tenant has a pass of its own, with one transaction at a time, as it has for its other events. One whose
+/// schedules occur faster than they can be published only falls behind itself.
+/// </remarks>
 internal sealed class SchedulePublisher(
     TenantRegistry tenants,
-    InboxDelivery delivery,
+    EventPublisher publisher,
     ClusterClock clock,
     ILogger logger
 )
 {
     private const int Page = 256;
 
-    /// <summary>The deployments of one tenant in a pass. The rest wait, and so delay no other tenant.</summary>
-    private const int MaxOfTenant = 32;
-
-    /// <summary>What an occurrence costs its tenant, like a program's timer.</summary>
-    private const int Fuel = 1000;
-
-    /// <summary>An event, its run and its row in the inbox.</summary>
-    private const int Bytes = 3 * EventLog.RowBytes;
-
     /// <summary>When a deployment that cannot publish is tried again, like an event that was turned away.</summary>
     private static readonly TimeSpan Postponement = TimeSpan.FromSeconds(30);
 
-    /// <summary>Makes one pass over the deployments that are due.</summary>
+    /// <summary>Thousands of tenants can be due at midnight, and must not all wait at the store.</summary>
+    private readonly FairSemaphore<string> _turns = new(permits: 8);
+
+    /// <summary>The passes that <see cref="StartDueAsync"/> has started, by the ids of their tenants.</summary>
+    private readonly ConcurrentDictionary<long, Task> _passes = [];
+
+    /// <summary>Starts a pass for each tenant that is due, unless its previous one is still running.</summary>
+    public async Task StartDueAsync(ProgramStore store)
+    {
+        foreach (long ended in _passes.Where(pass => pass.Value.IsCompleted).Select(pass => pass.Key))
+            _passes.TryRemove(ended, out _);
+        await foreach (var ofTenant in ListDue(store, except: [.. _passes.Keys]).ConfigureAwait(false))
+            _passes[ofTenant.Key] = PassAsync(store, ofTenant);
+    }
+
+    /// <summary>Makes one pass over the deployments that are due, and waits for it.</summary>
     /// <returns>Whether any was within its tenant's limits.</returns>
     public async Task<bool> PublishDueAsync(ProgramStore store)
     {
-        DateTimeOffset now = clock.Now;
-        Dictionary<long, int> turns = [];
         bool hasPublished = false;
-        IAsyncEnumerable<ScheduledDeployment> due = Paging
-            .ReadAllAsync<ScheduledDeployment>(Page, last => store.Schedules.ListDueAsync(now, last, Page), default)
-            .Where(TakeTurn);
-        await foreach (ScheduledDeployment[] some in due.Chunk(2 * store.Database.Lanes).ConfigureAwait(false))
-        {
-            bool[] results = await Task.WhenAll(some.Select(one => TryPublishAsync(store, one))).ConfigureAwait(false);
-            hasPublished |= results.Contains(true);
-        }
+        await foreach (var ofTenant in ListDue(store, except: []).ConfigureAwait(false))
+            hasPublished |= await PassAsync(store, ofTenant).ConfigureAwait(false);
         return hasPublished;
-
-        bool TakeTurn(ScheduledDeployment one)
-        {
-            turns[one.TenantId] = turns.GetValueOrDefault(one.TenantId) + 1;
-            return turns[one.TenantId] <= MaxOfTenant;
-        }
     }
 
     private static string? FindReachedLimit(Tenant tenant) =>
         tenant.IsFull(StorageNeed.NewData) ? nameof(TenantLimits.MaxStoredBytes)
         : tenant.FuelDelay > Postponement ? nameof(TenantLimits.MaxFuelPerSecond)
         : null;
+
+    private IAsyncEnumerable<IGrouping<long, ScheduledDeployment>> ListDue(ProgramStore store, long[] except)
+    {
+        DateTimeOffset now = clock.Now;
+        return Paging
+            .ReadAllAsync<ScheduledDeployment>(
+                Page,
+                last => store.Schedules.ListDueAsync(now, last, Page, except),
+                default
+            )
+            .GroupBy(one => one.TenantId);
+    }
+
+    /// <remarks>An outage ends it. The store's session reports that, and the occurrences stay due.</remarks>
+    private async Task<bool> PassAsync(ProgramStore store, IEnumerable<ScheduledDeployment> ofTenant)
+    {
+        bool hasPublished = false;
+        foreach (ScheduledDeployment due in ofTenant)
+        {
+            using var turn = await _turns.TakeAsync(due.Tenant).ConfigureAwait(false);
+            hasPublished |= await TryPublishAsync(store, due).ConfigureAwait(false);
+        }
+        return hasPublished;
+    }
 
     private async Task<bool> TryPublishAsync(ProgramStore store, ScheduledDeployment due)
     {
@@ -72,13 +93,14 @@ internal sealed class SchedulePublisher(
             }
             if (tenant.FuelDelay > TimeSpan.Zero)
                 return false;
-            foreach (string? target in await store.Schedules.PublishAsync(due, clock.Now).ConfigureAwait(false))
+            DateTimeOffset now = clock.Now;
+            List<(StoredEvent Event, Publication Publication)> page;
+            do
             {
-                tenant.FuelRate?.Spend(Fuel);
-                store.Database.Storage.Add(due.Tenant, target is null ? 0 : Bytes, Bytes);
-                if (target is not null)
-                    delivery.NudgeEvents(new ProgramId(due.Tenant, target));
-            }
+                long latestDeletion = store.Database.LatestDeletion.Value ?? 0;
+                page = await store.Schedules.PublishAsync(due, now).ConfigureAwait(false);
+                page.ForEach(one => publisher.Deliver(store, tenant, one.Event, one.Publication, latestDeletion));
+            } while (page.Count == ScheduleTable.MaxOccurrences);
             return true;
         }
         // One damaged row must not keep the schedules behind it from running.

@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Events;
@@ -22,6 +21,9 @@ internal sealed record UnfinishedOccurrence(long IdHash, long Run, string Progra
 /// </remarks>
 internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
 {
+    /// <summary>The occurrences of one transaction. Each takes about twice the statements of another event.</summary>
+    public const int MaxOccurrences = EventFanout.MaxRoutes / 2;
+
     private static readonly SqlText Scheduled = $"""
         FROM iridium_deployment d {Db.Index("iridium_deployment_occurs")} CROSS JOIN iridium_tenant t
         WHERE d.occurs_at IS NOT NULL AND t.id = d.tenant AND t.name IS NOT NULL AND {PauseTable.VersionMayRun}
@@ -123,10 +125,12 @@ internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
             $"SELECT d.occurs_at {Scheduled} AND d.occurs_at > {after} ORDER BY d.occurs_at LIMIT 1"
         );
 
+    /// <param name="except">The ids of tenants to leave out.</param>
     public Task<IReadOnlyList<ScheduledDeployment>> ListDueAsync(
         DateTimeOffset now,
         ScheduledDeployment? after,
-        int limit
+        int limit,
+        params long[] except
     )
     {
         SqlText follows =
@@ -135,7 +139,7 @@ internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
             NodeTask.Polling,
             $"""
             SELECT d.tenant AS tenant_id, t.name AS tenant, d.name, d.occurs_at
-            {Scheduled} AND d.occurs_at <= {now} {SqlText.If(after is not null, follows)}
+            {Scheduled} AND d.occurs_at <= {now} AND NOT (d.tenant IN {except}) {SqlText.If(after is not null, follows)}
             ORDER BY d.occurs_at, d.tenant, d.name LIMIT {limit}
             """
         );
@@ -152,37 +156,36 @@ internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
             """
         );
 
-    /// <summary>Stores an event for each function of a deployment that has a due schedule.</summary>
-    /// <returns>The instance that gets each; null for one that was skipped.</returns>
-    public Task<List<string?>> PublishAsync(ScheduledDeployment due, DateTimeOffset now) =>
-        database.WriteAsync<List<string?>>(due.Tenant, "publish", async transaction =>
+    /// <summary>Stores an event for each of a deployment's functions whose schedules have been due longest.</summary>
+    /// <returns>At most <see cref="MaxOccurrences"/>. One that was skipped has no route.</returns>
+    public Task<List<(StoredEvent, Publication)>> PublishAsync(ScheduledDeployment due, DateTimeOffset now) =>
+        database.WriteAsync<List<(StoredEvent, Publication)>>(due.Tenant, "publish", async transaction =>
         {
             (long tenant, _, string name, _) = due;
             TenantTable.Lock(transaction, tenant);
             SqlQuery<long> stillDue = transaction.Add<long>(
-                $"SELECT 1 {Scheduled} AND d.occurs_at = {due.OccursAt} AND d.tenant = {tenant} AND d.name = {name}"
+                $"SELECT 1 {Scheduled} AND d.occurs_at <= {now} AND d.tenant = {tenant} AND d.name = {name}"
             );
-            (Subscriber? subscriber, ScheduleState[] before) = await ReadAsync(transaction, tenant, name, now);
+            (Subscriber? subscriber, ScheduleState[] schedules) = await ReadAsync(transaction, tenant, name, now);
             if (stillDue.Count == 0)
                 return [];
-            List<string?> targets = [];
-            List<ScheduleState> after = [];
-            foreach (IGrouping<string, ScheduleState> ofFunction in before.GroupBy(one => one.Function))
+            var earliest = schedules
+                .Where(one => one.Next <= now)
+                .OrderBy(one => one.Next)
+                .DistinctBy(one => one.Function);
+            Occurrence[] occurrences = [.. earliest.Take(MaxOccurrences).Select(one => Find(transaction, due, one))];
+            await transaction.FlushAsync();
+            List<(StoredEvent, Publication)> published = [];
+            foreach (Occurrence occurrence in occurrences)
             {
-                ScheduleState first = ofFunction.MinBy(one => one.Next)!;
-                (long[] unfinished, int skips) = (first.Unfinished, first.Skips);
-                if (first.Next <= now)
-                {
-                    (string? target, unfinished) = await PublishAsync(transaction, tenant, subscriber!, first, now);
-                    targets.Add(target);
-                    skips = target is null ? skips + 1 : 0;
-                }
-                after.AddRange(
-                    ofFunction.Select(one => one.Advance(now) with { Unfinished = unfinished, Skips = skips })
+                Publication publication = await StoreAsync(transaction, due, subscriber!, occurrence, now);
+                published.Add((occurrence.Event, publication));
+                schedules = Array.ConvertAll(schedules, one =>
+                    occurrence.Advance(one, publication.Routes.Length > 0, now)
                 );
             }
-            Write(transaction, tenant, name, subscriber, [.. after]);
-            return targets;
+            Write(transaction, tenant, name, subscriber, schedules);
+            return published;
         });
 
     /// <returns>A disabled deployment is no subscriber, and has no schedules.</returns>
@@ -238,32 +241,67 @@ internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
         );
     }
 
-    private async ValueTask<(string? Target, long[] Unfinished)> PublishAsync(
+    private static Occurrence Find(SqlTransaction transaction, ScheduledDeployment due, ScheduleState schedule)
+    {
+        var published = StoredEvent.OfOccurrence(due.Name, schedule.Function, schedule.Next!.Value);
+        return new Occurrence(
+            schedule,
+            published,
+            transaction.Add<long?>($"SELECT {EventLog.NumberOf(due.TenantId, EventIdentity.Of(published))}").Rows,
+            ReadUnfinished(transaction, Db.Hidden(due.TenantId), due.Name, schedule).Rows
+        );
+    }
+
+    private async ValueTask<Publication> StoreAsync(
         SqlTransaction transaction,
-        long tenant,
+        ScheduledDeployment due,
         Subscriber subscriber,
-        ScheduleState schedule,
+        Occurrence occurrence,
         DateTimeOffset now
     )
     {
-        var occurrence = StoredEvent.OfOccurrence(subscriber.Deployment, schedule.Function, schedule.Next!.Value);
-        var identity = EventIdentity.Of(occurrence);
-        var routed = new RoutedEvent(tenant, EventLog.NumberOf(tenant, identity), occurrence, now);
-        IEnumerable<long> unfinished = ReadUnfinished(transaction, Db.Hidden(tenant), subscriber.Deployment, schedule)
-            .Rows.Select(one => one.IdHash);
         // A node whose clock is behind can start a schedule anew before an occurrence that has been published.
-        if (await transaction.FindAsync<long?>($"SELECT {routed.Number}") is not null)
-            return (null, [.. unfinished]);
-        log.Insert(transaction, tenant, identity, occurrence, occurrence.ToByteArray(), now);
-        EventRoute route = subscriber.Route(occurrence, database.Environment.NewAscendingId()).Single();
-        if (unfinished.Count() < subscriber.Schedules.First(one => one.Function == route.Function).MaxUnfinished)
-        {
-            EventRouter.Add(transaction, routed, route, subscriber.Routing);
-            return (route.Target, [.. unfinished, identity.IdHash]);
-        }
+        if (occurrence.Logged is [not null])
+            return new(IsDuplicate: true, [], []);
+        EventRoute route = subscriber.Route(occurrence.Event, database.Environment.NewAscendingId()).Single();
+        bool runs =
+            occurrence.Unfinished.Count
+            < subscriber.Schedules.First(one => one.Function == route.Function).MaxUnfinished;
+        var addressed = new AddressedEvent(occurrence.Event, runs ? [new(route, subscriber)] : []);
+        Publication publication = new EventAppender(log, transaction, due.Tenant, due.TenantId, now).Store(addressed);
+        if (runs)
+            return publication;
+        var routed = new RoutedEvent(
+            due.TenantId,
+            EventLog.NumberOf(due.TenantId, addressed.Identity),
+            addressed.Event,
+            now
+        );
         SqlText isRun = RunTable.Queue(transaction, routed, route);
         long run = await transaction.FindAsync<long>($"SELECT number FROM iridium_run WHERE {isRun}");
-        RunTable.EndQueued(transaction, tenant, [run], RunStatus.Skipped, RunTable.Overlapped);
-        return (null, [.. unfinished]);
+        RunTable.EndQueued(transaction, due.TenantId, [run], RunStatus.Skipped, RunTable.Overlapped);
+        return publication;
+    }
+
+    /// <param name="Logged">The number of its event, if that has been published before.</param>
+    private sealed record Occurrence(
+        ScheduleState Schedule,
+        StoredEvent Event,
+        List<long?> Logged,
+        List<UnfinishedOccurrence> Unfinished
+    )
+    {
+        /// <summary>Moves a schedule past it, if that is of the same function.</summary>
+        public ScheduleState Advance(ScheduleState other, bool runs, DateTimeOffset now)
+        {
+            if (other.Function != Schedule.Function)
+                return other;
+            IEnumerable<long> earlier = Unfinished.Select(one => one.IdHash);
+            return other.Advance(now) with
+            {
+                Unfinished = runs ? [.. earlier, EventIdentity.HashOf(Event.Id)] : [.. earlier],
+                Skips = runs ? 0 : Schedule.Skips + 1,
+            };
+        }
     }
 }

@@ -60,6 +60,7 @@ internal abstract partial class Workload(Simulation world, Clients clients)
             new LinkWorkload(world, clients),
             new ScheduleWorkload(world, clients),
             new VersionWorkload(world, clients),
+            new WideWorkload(world, clients),
         ];
         Workload[] recipes = world.HasRecipes ? [new RecipeWorkload(world, clients)] : [];
         if (world.Focus.Workloads is [_, ..] named)

@@ -3,6 +3,7 @@ using System.Runtime.ExceptionServices;
 using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Archives;
 using Iridium.Actors.Features.Deployments;
+using Iridium.Actors.Features.Events;
 using Iridium.Actors.Features.Failures;
 using Iridium.Actors.Features.Pauses;
 using Iridium.Actors.Features.Runs;
@@ -110,6 +111,7 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
             new(FirstUpTo("iridium_deployment", "check_at", now), versions.SweepAsync),
             new(JobTable.Sweepable(jobs, PageSize), () => store.Jobs.SweepAsync(jobs, PageSize)),
             new(store.Health.Sweepable(now), () => store.Health.SweepAsync(now)),
+            new(EventFanout.Sweepable, () => store.Events.Fanout.SweepAsync(now)),
             new(FailureTable.Sweepable(now), () => store.Failures.SweepAsync(now)),
             new(BlobTable.Sweepable(storeNow), () => store.Blobs.SweepAsync(storeNow)),
         ];

@@ -27,6 +27,9 @@ internal static class Db
     /// <summary>Has SQLite search a table by its primary key.</summary>
     public static readonly SqlText ByKey = SqlText.Raw("{by_key}");
 
+    /// <summary>Takes the place of <c>FROM</c> in an insert of one row of constants.</summary>
+    public static readonly SqlText Once = SqlText.Raw("WHERE TRUE");
+
     /// <summary>A query for the <c>name</c> of each table.</summary>
     public static readonly SqlText Tables = SqlText.Raw("{tables}");
 

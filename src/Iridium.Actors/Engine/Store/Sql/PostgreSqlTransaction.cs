@@ -66,6 +66,8 @@ internal sealed class PostgreSqlTransaction(
     private bool _avoidsWaiting;
     private bool _keepsPlans;
 
+    public override bool CanChainWrites => true;
+
     /// <summary>Adds the first statements. It must precede all other calls.</summary>
     public void Begin()
     {

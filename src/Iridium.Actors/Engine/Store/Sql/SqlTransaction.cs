@@ -21,6 +21,9 @@ internal abstract class SqlTransaction
     /// <summary>Counts the statements that are added from now on. The database sets it.</summary>
     public TransactionSize? Size { get; set; }
 
+    /// <summary>Whether a <c>WITH</c> can write, and pass the rows to the rest of its statement.</summary>
+    public virtual bool CanChainWrites => false;
+
     /// <summary>Adds a statement that returns no rows.</summary>
     public SqlStatement Add(SqlText sql) => Submit(new SqlStatement(sql));
 

@@ -133,6 +133,7 @@ internal sealed partial record StoreTable(string Name, string Size)
             Deployment = UnfinishedDeployment,
             IsDeletedWithTenant = true,
         },
+        new("iridium_fanout", "50 + #routed_to") { IsCounted = "FALSE", IsDeletedWithTenant = true },
         new(
             "iridium_run",
             "300 + 2 * #deployment + 2 * #program + 2 * #subject + #target + #call + #cause + #outcome + #traceback"

@@ -91,6 +91,7 @@ CREATE TABLE iridium_tenant (
     deleted_by INTEGER,                     -- The job that removes its rows.
     is_importing BOOLEAN NOT NULL DEFAULT FALSE,   -- An import is writing its rows, and no reader sees them.
     is_provisional BOOLEAN NOT NULL DEFAULT FALSE, -- Only that import has asked for it.
+    stamp INTEGER NOT NULL DEFAULT 0,       -- Random. It changes whenever its subscribers may have.
     max_stored_bytes INTEGER,
     max_history_bytes INTEGER,
     max_program_memory_bytes INTEGER,
@@ -644,6 +645,14 @@ CREATE INDEX iridium_event_log ON iridium_event (tenant, published_at, number) W
 CREATE INDEX iridium_event_subject ON iridium_event (tenant, subject, published_at, number) WHERE subject IS NOT NULL;
 -- The events and the ids that have passed their age limits.
 CREATE INDEX iridium_event_expiry ON iridium_event (expires_at);
+
+-- The events that do not have all their runs yet. See EventFanout.
+CREATE TABLE iridium_fanout (
+    tenant INTEGER NOT NULL,
+    event INTEGER NOT NULL,
+    routed_to TEXT NOT NULL,                -- The deployments up to this name have theirs.
+    PRIMARY KEY (tenant, event)
+);
 
 -- What has become of an event at one handler, or of a call, a timer or a send. A handler's run exists from the
 -- publication, and is removed with the event, as are its timers and sends. Any other run is removed with its program,

@@ -33,6 +33,10 @@ internal sealed record Revisions(long Latest, long Since, ImmutableDictionary<st
     public static SqlStatement Advance(SqlTransaction transaction, string tenant)
     {
         InboxTable.WakeAll(transaction, tenant);
+        // Whoever changes a tenant's subscribers holds its lock. Nobody else may wait for that lock this late.
+        // A counter would repeat its values after a rewind.
+        SqlText unlocked = $"SELECT id FROM iridium_tenant WHERE name = {tenant} {Db.SkipLocked}";
+        transaction.Add($"UPDATE iridium_tenant SET stamp = {Db.Random} WHERE id = ({unlocked})");
         SqlStatement update = transaction.Add($"UPDATE iridium_store SET revision = revision + 1");
         // Later rows are left from before a rewind, which gives the store a random revision.
         transaction.Add(
@@ -47,13 +51,6 @@ internal sealed record Revisions(long Latest, long Since, ImmutableDictionary<st
         );
         return update;
     }
-
-    /// <summary>Returns the condition that the log shows no change of a tenant after a revision.</summary>
-    public static SqlText IsUnchanged(string tenant, long? since) =>
-        $"""
-            COALESCE({Current} - {since} BETWEEN 0 AND {MaxLogged:literal}
-                AND NOT EXISTS (SELECT 1 FROM iridium_revision WHERE revision > {since} AND tenant = {tenant}), FALSE)
-            """;
 
     /// <summary>Returns a number that differs from an earlier one if the tenant has changed in between.</summary>
     public long Of(string tenant) => Changes.GetValueOrDefault(tenant, Since);

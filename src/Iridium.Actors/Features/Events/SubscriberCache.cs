@@ -1,0 +1,73 @@
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Pauses;
+
+namespace Iridium.Actors.Features.Events;
+
+/// <summary>The deployments of a tenant that get events, in the order of their names.</summary>
+/// <param name="Stamp">That of the tenant's row before they were read; see <see cref="Revisions.Advance"/>.</param>
+/// <param name="IsFrozen">Whether the tenant has been moved, or is being imported.</param>
+internal sealed record KnownSubscribers(string Tenant, long TenantId, long Stamp, bool IsFrozen, List<Subscriber> All)
+{
+    /// <summary>Returns a query that locks the tenant's row, unless the subscribers may have changed.</summary>
+    /// <remarks>
+    /// The stamp is in the locked row, so PostgreSQL compares it again after a wait. A subquery would not see the
+    /// deploy that has held the lock.
+    /// </remarks>
+    public SqlText LockIfCurrent(SqlText mode) =>
+        $"SELECT id FROM iridium_tenant WHERE name = {Tenant} AND id = {TenantId} AND stamp = {Stamp} {mode}";
+}
+
+/// <summary>
+/// Remembers subscribers, so that handlers are chosen before the transaction that adds their runs. It is
+/// thread-safe.
+/// </summary>
+internal sealed class SubscriberCache(SqlDatabase database)
+{
+    private readonly FairCache<KnownSubscribers> _known = new(
+        16 << 20,
+        known => EventLog.RowBytes * (1L + known.All.Sum(one => 1 + one.Handlers.Length)),
+        database.Environment.Time
+    );
+
+    /// <summary>Drops subscribers for which <see cref="KnownSubscribers.LockIfCurrent"/> has found no row.</summary>
+    public void Forget(string tenant) => _known.Remove(tenant);
+
+    /// <returns>Null if there is no such tenant.</returns>
+    public async ValueTask<KnownSubscribers?> FindAsync(string tenant)
+    {
+        if (_known.Find(tenant) is { } cached)
+            return cached;
+        KnownSubscribers? known = null;
+        SqlQuery<Subscriber> page;
+        do
+        {
+            (SqlQuery<KnownSubscribers> owner, page) = await database
+                .ReadAsync(tenant, read =>
+                    ValueTask.FromResult(ReadPage(read, tenant, after: known?.All[^1].Deployment ?? ""))
+                )
+                .ConfigureAwait(false);
+            known ??= owner.Rows.SingleOrDefault();
+            known?.All.AddRange(page.Rows);
+        } while (page.Count == EventRouter.SubscriberPage);
+        // A refusal writes nothing, and so would never notice that it is out of date.
+        if (known is { IsFrozen: false })
+            _known.Set(tenant, tenant, known);
+        return known;
+    }
+
+    private static (SqlQuery<KnownSubscribers>, SqlQuery<Subscriber>) ReadPage(
+        SqlTransaction transaction,
+        string tenant,
+        string after
+    ) =>
+        (
+            transaction.Add(
+                $"""
+                SELECT id, stamp, {PauseTable.IsFrozen($"t.id")} AS frozen FROM iridium_tenant t WHERE name = {tenant}
+                """,
+                row => new KnownSubscribers(tenant, row.Long("id"), row.Long("stamp"), row.Bool("frozen"), [])
+            ),
+            EventRouter.ReadSubscribers(transaction, TenantTable.RowOf(tenant), after: after)
+        );
+}
