@@ -56,7 +56,7 @@ internal sealed class ProgramRuntime
     /// <summary>The latest host call that an earlier activation may have made, even if this one is refused.</summary>
     private long _latestInherited;
 
-    /// <summary>Whether the program still runs on the inputs of an activation that has crashed.</summary>
+    /// <summary>Whether the program still runs on the inputs of the previous activation.</summary>
     private bool _isCatchingUp;
 
     private ProgramRuntime(ProgramContext context, ProgramSnapshot snapshot, long sequenceNr, long storedOutputEnd)
@@ -400,8 +400,7 @@ internal sealed class ProgramRuntime
     /// <param name="skipsCall">
     /// Whether to fail the call that is running or next, or a host call of top-level code, without running it.
     /// </param>
-    /// <param name="followsCrash">Whether the previous activation has lost its worker.</param>
-    public void Activate(DateTimeOffset now, bool skipsCall = false, bool followsCrash = false)
+    public void Activate(DateTimeOffset now, bool skipsCall = false)
     {
         Invariant.Require(!IsRecovering, "A program takes new inputs only after all recorded ones.");
         _gate.RequireCommit();
@@ -420,7 +419,7 @@ internal sealed class ProgramRuntime
         if (Journal.SequenceNr == _untriedEntry)
             Journal.RequireEntry();
         else
-            NoteInheritedCalls(continues: hasWorkLeft && (Context.IsFailover || followsCrash));
+            NoteInheritedCalls(continues: hasWorkLeft);
         bool isSetBack = now < Now.AddSeconds(-1);
         Journal.Advance(now);
         // Each activation would otherwise find the step again, and start the remaining lengths of all timers anew.
@@ -500,6 +499,8 @@ internal sealed class ProgramRuntime
                 break;
             if (Upgrades.TryUpgrade() || (PausesWhenFull && IsFull))
                 break;
+            if (_isCatchingUp)
+                NoteInheritedCalls(continues: true);
             Requests.TakeStarvedEvent();
             if (!Journal.IsLive && Journal.TryReplay(isBlocked: false, out JournalRecord? input))
                 Apply(input);
@@ -813,12 +814,14 @@ internal sealed class ProgramRuntime
     }
 
     /// <remarks>
-    /// A host call needs no commit of its own, so a replay can end before a call that has been sent.
+    /// A host call needs no commit of its own, so a replay can end before a call that has been sent. None that follows
+    /// a new reading of the clock has been, because the previous activation would have had to commit that first.
     /// </remarks>
     private void NoteInheritedCalls(bool continues)
     {
-        _latestInherited = Execution.Current is { } current ? Host.LatestNumber(current) : 0;
-        _isCatchingUp = continues;
+        if (!Journal.HasNewReading)
+            _latestInherited = Execution.Current is { } current ? Host.LatestNumber(current) : 0;
+        _isCatchingUp = continues && !Journal.HasNewReading;
     }
 
     private void GiveUp(Operation cancelled)

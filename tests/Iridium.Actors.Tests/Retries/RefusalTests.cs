@@ -14,11 +14,12 @@ public sealed class RefusalTests
     public void A_request_that_is_repeated_after_a_crash_may_have_been_sent(string body, bool isInSnapshot)
     {
         DrivenProgram app = Start(body);
-        _driver.Run(until: () => app.Runtime.Host.AwaitsHost);
+        _driver.Run(until: () => app.Runtime is { Host.AwaitsHost: true, NeedsCommit: false });
         if (isInSnapshot)
             app.Journal.Write(app.Runtime.TakeCommit(withSnapshot: true));
 
-        app.Restart(isFailover: !isInSnapshot);
+        // After a failed commit or a lost worker, the node is the same.
+        app.Restart();
         _driver.Run();
 
         Assert.False(WasRefused(app));
@@ -36,6 +37,20 @@ public sealed class RefusalTests
         _driver.Run();
 
         Assert.True(WasRefused(app));
+    }
+
+    [Fact]
+    public void A_request_that_follows_a_new_record_is_unsent_although_its_call_is_inherited()
+    {
+        DrivenProgram app = Start("import time; sum(1 for _ in range(50_000)); time.time(); host.charge('a')");
+        _driver.Run(until: () => app.Journal.Entries.Any(entry => entry.Parse().Records.Any(IsCall)));
+
+        app.Restart(isFailover: true);
+        _driver.Run();
+
+        Assert.True(WasRefused(app));
+
+        static bool IsCall(JournalRecord recorded) => recorded.CallAccepted is not null;
     }
 
     private static bool WasRefused(DrivenProgram app) =>

@@ -52,6 +52,9 @@ internal sealed class Journal(OutputGate gate, ProgramSnapshot snapshot, long se
     /// <summary>Whether recovery has completed, and new records are appended.</summary>
     public bool IsLive { get; private set; }
 
+    /// <summary>Whether the machine has passed a synchronization point since recovery.</summary>
+    public bool HasNewReading { get; private set; }
+
     /// <summary>Whether no stored entry records the latest step.</summary>
     public bool IsBeyondJournal => IsLive || Progress.Steps > _recordedSteps;
 
@@ -180,6 +183,7 @@ internal sealed class Journal(OutputGate gate, ProgramSnapshot snapshot, long se
         if (_openReading?.TimerLag != Clock.TimerLag)
             RecordTime();
         _openReading!.Count++;
+        HasNewReading = true;
         return true;
     }
 
