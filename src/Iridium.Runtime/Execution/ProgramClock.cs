@@ -29,6 +29,9 @@ internal sealed class ProgramClock(ClockReading? restored)
     /// </summary>
     public Func<DateTimeOffset?>? FindTimerLimit { get; set; }
 
+    /// <summary>Is called when the monotonic clock has moved against the wall clock.</summary>
+    public Action? SkewChanged { get; set; }
+
     /// <summary>The time up to which timers may fire, on the monotonic clock.</summary>
     public long TimerTime => Monotonic - TimerLag;
 
@@ -62,15 +65,12 @@ internal sealed class ProgramClock(ClockReading? restored)
     public void Advance(DateTimeOffset now)
     {
         long wall = (now - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
-        if (wall < _wall)
-            _skew += _wall - wall;
-        _wall = wall;
+        Set(wall, _skew + Math.Max(0, _wall - wall));
     }
 
     public void Replay(ClockReading reading)
     {
-        _wall = reading.Wall;
-        _skew = reading.Skew;
+        Set(reading.Wall, reading.Skew);
         _recordedLag = reading.TimerLag;
         if (reading.HasLatestDeletion)
             LatestDeletion = reading.LatestDeletion;
@@ -88,4 +88,15 @@ internal sealed class ProgramClock(ClockReading? restored)
 
     public DateTimeOffset ToWall(long deadline) =>
         DateTimeOffset.UnixEpoch.AddTicks((deadline - _skew) * TimeSpan.TicksPerMicrosecond);
+
+    /// <summary>Returns a Unix microsecond on the monotonic clock.</summary>
+    public long ToMonotonic(long wall) => wall + _skew;
+
+    private void Set(long wall, long skew)
+    {
+        bool hasMoved = skew != _skew;
+        (_wall, _skew) = (wall, skew);
+        if (hasMoved)
+            SkewChanged?.Invoke();
+    }
 }

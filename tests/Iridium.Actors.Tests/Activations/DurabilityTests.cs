@@ -199,6 +199,32 @@ public sealed class DurabilityTests : IDisposable
     }
 
     [Fact]
+    public async Task A_timer_for_a_date_keeps_it_although_its_program_has_run_while_the_clock_was_ahead()
+    {
+        const string Source = """
+            import datetime, time
+            from iridium import send, timers
+            def arm(): send(now, at=datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=40))
+            def now(): return time.time()
+            def due(): return timers()[0].due.timestamp()
+            """;
+        double due;
+        await using (TestNode node = await TestNode.StartAsync(_store.Location, time: _time))
+        {
+            ProgramHandle clock = await node.DeployAsync("clock", Source);
+            await clock.Call("arm");
+            due = await clock.Call<double>("due");
+        }
+        var ahead = new FakeTimeProvider(_time.GetUtcNow().AddDays(30));
+        await using (TestNode node = await TestNode.StartAsync(_store.Location, time: ahead))
+            await node.Client.GetProgram("clock").Call("now");
+
+        await using TestNode corrected = await TestNode.StartAsync(_store.Location, time: _time);
+
+        Assert.Equal(due, await corrected.Client.GetProgram("clock").Call<double>("due"));
+    }
+
+    [Fact]
     public async Task A_full_store_stalls_a_program_and_nothing_is_acknowledged_until_there_is_room()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);

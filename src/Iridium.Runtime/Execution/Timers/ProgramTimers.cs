@@ -95,6 +95,8 @@ internal sealed class ProgramTimers(
                 ? clock.Monotonic + Math.Clamp(at - clock.Reading.Wall, 0, MaxDelayMicroseconds)
                 : clock.After(send.Delay);
             timer.Call.IsDelayed = timer.Due > clock.Monotonic;
+            if (send.At is not null && timer.Call.IsDelayed)
+                timer.At = clock.Reading.Wall + timer.Due - clock.Monotonic;
         }
         else if (rule.Validate(clock.Now) is { } problem)
             return HostResultData.Error("ValueError", $"schedule(): {problem}");

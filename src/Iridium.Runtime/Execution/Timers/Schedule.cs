@@ -17,6 +17,8 @@ internal sealed class Schedule
     public Schedule(ProgramSnapshot snapshot, ProgramClock clock)
     {
         _clock = clock;
+        // A delay keeps its length when the clock is set back, but a date would then come early.
+        clock.SkewChanged += () => Array.ForEach([.. _timers.Values.Where(timer => timer.At != 0)], AddTimer);
         foreach (ScheduledCall timer in snapshot.Timers)
             AddTimer(timer);
         foreach (ScheduledCall message in snapshot.Outgoing)
@@ -65,6 +67,8 @@ internal sealed class Schedule
     public void AddTimer(ScheduledCall timer)
     {
         RemoveTimer(timer.Number);
+        if (timer.At != 0)
+            timer.Due = _clock.ToMonotonic(timer.At);
         _timers.Add(timer.Number, timer);
         if (timer.Recurrence is { } rule)
             _byIdentity[rule.Identity] = timer;
