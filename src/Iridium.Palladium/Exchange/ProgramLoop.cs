@@ -54,6 +54,9 @@ internal enum LoopStep
 /// </summary>
 internal sealed class ProgramLoop
 {
+    /// <summary>The call of the tasks that plain calls have left behind. No async call has this number.</summary>
+    public const long EndedCall = -1;
+
     /// <summary>
     /// A timer beyond this time on the monotonic clock, in seconds, never fires. The year 5000 is still a valid date.
     /// </summary>
@@ -184,6 +187,28 @@ internal sealed class ProgramLoop
         while (frame?.Awaited.Ref is GeneratorObject { IsCoroutine: true } inner)
             frame = inner;
         return frame;
+    }
+
+    /// <summary>Gives a call the tasks that have been created since this was last called, and belong to none.</summary>
+    /// <param name="call"><see cref="EndedCall"/>, or 0 to leave them to the top-level code.</param>
+    /// <returns>Whether there were any.</returns>
+    public bool ClaimNewTasks(long call)
+    {
+        if (Tasks is not { } tasks)
+            return false;
+        bool hasFound = false;
+        // The loop has no use for the values of this table, so they mark the tasks that have been seen.
+        for (int index = tasks.End - 1; index >= tasks.Start; index--)
+        {
+            if (!tasks.IsAt(index))
+                continue;
+            if (tasks.ItemAt(index).IsBoolean)
+                break;
+            tasks.ItemAt(index) = hasFound = true;
+            if (tasks.KeyAt(index).Ref is InstanceObject task && CallOf(task) == 0)
+                Replace(task, "_call", call);
+        }
+        return hasFound;
     }
 
     /// <summary>Notes that the program's own code runs, which can change the conditions of <c>until()</c>.</summary>

@@ -441,6 +441,13 @@ internal sealed class PythonCalls(
         Effects.WouldBeForgotten = false;
     }
 
+    /// <inheritdoc cref="ProgramLoop.ClaimNewTasks" path="/summary"/>
+    public void ClaimNewTasks(long call)
+    {
+        if (Loop.ClaimNewTasks(call))
+            _undo?.Add(copy => copy.ClaimNewTasks(call));
+    }
+
     /// <summary>Notes that the host has changed the machine in a way that an undo cannot replay.</summary>
     public void NoteChangeByHost() => _undo?.Close();
 

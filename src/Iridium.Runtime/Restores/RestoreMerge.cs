@@ -73,21 +73,14 @@ internal static class RestoreMerge
             .. loop.Tasks.Keys.Where(task => !open.ContainsKey(ProgramRun.KeyOf(loop.Tasks[task]))),
         ];
         // A task can outlive the call that has created it, whose run had then ended already.
-        if (loop.TasksStarted > 0)
-        {
-            IEnumerable<long> owners = CopyRunner
-                .Open(context, past)
-                .Current.Loop.UnfinishedTasks.Select(ProgramLoop.CallOf);
-            dropped.UnionWith(owners.Where(owner => owner != 0).Except(loop.Tasks.Keys));
-        }
+        ProgramLoop? tasks = CopyRunner.Open(context, past).Current.Calls?.Loop;
+        IEnumerable<long> owners = tasks?.UnfinishedTasks.Select(ProgramLoop.CallOf) ?? [];
+        dropped.UnionWith(owners.Where(owner => owner != 0).Except(loop.Tasks.Keys));
         // A task continues within its step, because repeating the step would repeat its effects. A blocking call is
         // then made again, so it must not be one that had been cancelled.
         if (past.Machine is { IsRunning: true, Step: (int)LoopStep.Run or (int)LoopStep.Adopt } step)
         {
-            long task =
-                step.Step == (int)LoopStep.Adopt
-                    ? step.StepArgument
-                    : CopyRunner.Open(context, past).Current.Loop.CurrentCall;
+            long task = step.Step == (int)LoopStep.Adopt ? step.StepArgument : tasks!.CurrentCall;
             if (past.Pending is { IsCancelling: true } && task != 0)
                 dropped.Add(task);
             if (dropped.Contains(task) || past.Pending is { IsCancelling: true })

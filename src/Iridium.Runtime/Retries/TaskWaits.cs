@@ -97,7 +97,7 @@ internal sealed class TaskWaits
             return _running;
         if (ProgramLoop.TaskOf(handle) is not { } task)
             return waker;
-        long call = ProgramLoop.CallOf(task);
+        long call = Math.Max(0, ProgramLoop.CallOf(task));
         int woken = (waker.Call ?? call) == call ? waker.LastWait : EndWait();
         var resumed = new Origin(Math.Max(woken, LastWaitOf(task)), call);
         _origins.AddOrUpdate(task, resumed);

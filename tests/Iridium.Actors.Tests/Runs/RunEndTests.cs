@@ -211,8 +211,11 @@ public sealed class RunEndTests : EventTest
         await Host.AssertIntactAsync();
     }
 
-    [Theory, InlineData("await until(lambda: opened)"), InlineData("await call(wait)"), InlineData("wait()")]
-    public async Task A_restore_drops_a_task_whose_run_had_ended_before_its_point(string pause)
+    [Theory]
+    [InlineData("async def", "await until(lambda: opened)"), InlineData("def", "await until(lambda: opened)")]
+    [InlineData("async def", "await call(wait)"), InlineData("def", "await call(wait)")]
+    [InlineData("async def", "wait()"), InlineData("def", "wait()")]
+    public async Task A_restore_drops_a_task_whose_run_had_ended_before_its_point(string form, string pause)
     {
         await StartNodeAsync();
         ProgramHandle app = await DeployAsync(
@@ -222,7 +225,7 @@ public sealed class RunEndTests : EventTest
             def open_up(): opened.append(1)
             async def remind(): note("began"); {pause}; note("reminded")
             @on("go", per="subject")
-            async def go(event): asyncio.create_task(remind())
+            {form} go(event): asyncio.create_task(remind())
             """
         );
         await PublishAsync("go");
@@ -263,6 +266,23 @@ public sealed class RunEndTests : EventTest
         await app.Call("ping");
         await Until(app, program => program.Status == ProgramStatus.Idle);
         Assert.Empty(Notes);
+    }
+
+    [Theory, InlineData(0), InlineData(3600)]
+    public async Task A_clients_send_has_a_run_before_it_starts(int delay)
+    {
+        ProgramHandle app = await DeployAsync("app", "def hold(): note('held'); wait()\ndef ping(): pass");
+        await app.SendAsync("hold", []);
+        await NotesAsync("held");
+
+        await app.SendAsync("ping", [], new CallOptions { Delay = TimeSpan.FromSeconds(delay) });
+
+        Assert.Equal(RunStatus.Waiting, await StatusAsync());
+        await app.TerminateAsync();
+        Assert.Equal(RunStatus.Cancelled, await StatusAsync());
+
+        async Task<RunStatus> StatusAsync() =>
+            (await Client.ListRunsAsync(new()).SingleAsync(run => run.Function == "ping")).Status;
     }
 
     [Fact]

@@ -271,6 +271,7 @@ internal sealed class RuntimeCallRunner(
             log.Observer?.CallStarted(call);
             host.Causation.BeginCall(current, call);
             host.Events.Begin(call);
+            current.Calls!.ClaimNewTasks(call: 0);
             CallResult? rejected = host.Events.Refuse(call) ?? current.Begin(call, context);
             if (rejected is not null)
                 Finish(current, inbox.Dequeue(), rejected);
@@ -312,6 +313,9 @@ internal sealed class RuntimeCallRunner(
     /// <summary>Handles the end of the top-level code, a plain call or a step.</summary>
     public void Finish(RuntimeMachine current, CallResult result)
     {
+        // A restore tells by this which tasks have outlived their runs.
+        if (current is { Step: LoopStep.None, Function: not null })
+            current.Calls!.ClaimNewTasks(ProgramLoop.EndedCall);
         if (current.Step == LoopStep.None)
             Finish(current, current.Function is null ? null : inbox.Dequeue(), result);
         else if (result.Failure != 0)
