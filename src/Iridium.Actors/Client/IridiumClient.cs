@@ -644,8 +644,8 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         var timeout = request is GetResult { Waits: true }
             ? Timeout.InfiniteTimeSpan
             : context.Options.Limits.CallTimeout;
-        IResponse response = await node
-            .Transmitter.SendAsync(pending, timeout, cancellationToken)
+        IResponse response = await HostCallSlot
+            .WaitAsync(tenant, node.Transmitter.SendAsync(pending, timeout, cancellationToken))
             .ConfigureAwait(false);
         return response is Failed { Kind: FailureKind.NotFound }
             ? new Failed(FailureKind.CallNotFound, $"There is no such call: the program '{program}' does not exist.")

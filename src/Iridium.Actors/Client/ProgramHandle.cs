@@ -514,8 +514,8 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
                 timeout == Timeout.InfiniteTimeSpan
                     ? timeout
                     : TimeSpan.FromTicks(Math.Max(0, (timeout - context.Time.GetElapsedTime(began)).Ticks));
-            IResponse response = await request
-                .Response.WaitAsync(left, context.Time, cancellationToken)
+            IResponse response = await HostCallSlot
+                .WaitAsync(id.Tenant, request.Response.WaitAsync(left, context.Time, cancellationToken))
                 .ConfigureAwait(false);
             await request.ResumeAsync().ConfigureAwait(false);
             return response;

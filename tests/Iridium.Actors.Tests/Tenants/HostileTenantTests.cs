@@ -332,6 +332,26 @@ public sealed class HostileTenantTests : IDisposable
     }
 
     [Fact]
+    public async Task A_host_function_has_no_slot_while_it_waits_for_a_program_of_its_tenant()
+    {
+        IridiumClient? client = null;
+        await using TestTenant tenant = await TestTenant.CreateAsync(host =>
+            host.Add("one", () => 1).Add("both", async () => (await Task.WhenAll(AskAsync("a"), AskAsync("b"))).Sum())
+        );
+        client = tenant.Client;
+        await tenant.SetLimitsAsync(new TenantLimits { MaxConcurrentHostCalls = 1 });
+        ProgramHandle app = await tenant.DeployAsync(
+            "app",
+            "import host\ndef outer(): return host.both() + host.one()\ndef inner(): return host.one()"
+        );
+
+        Assert.Equal(3, await app.Call<int>("outer"));
+
+        Task<int> AskAsync(string key) =>
+            client!.GetProgram("app", key).CallAsync<int>("inner", [], new() { Timeout = TimeSpan.FromSeconds(20) });
+    }
+
+    [Fact]
     public async Task A_forged_history_does_not_get_the_code_of_another_tenant()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);

@@ -32,7 +32,6 @@ internal sealed class CallPermits(
     /// <summary>How soon a call that cannot wait in the store asks again.</summary>
     public static readonly TimeSpan Repetition = TimeSpan.FromMilliseconds(250);
 
-    private RateLimitLease? _slot;
     private long? _ticket;
     private string? _limit;
     private bool _hasSent;
@@ -45,6 +44,8 @@ internal sealed class CallPermits(
 
     /// <summary>The row of a call that has waited in the store, once it has started.</summary>
     private WaitingCall? _started;
+
+    public HostCallSlot Slot { get; } = new(activation.Tenant);
 
     private string Tenant => activation.Id.Tenant;
 
@@ -61,9 +62,6 @@ internal sealed class CallPermits(
                 .ConfigureAwait(false);
         return _place is { IsWoken: false } ? HostResultData.Deferred(Reminder) : null;
     }
-
-    public async ValueTask TakeSlotAsync() =>
-        _slot = await activation.Tenant.HostCalls.AcquireAsync(1, cancelled).ConfigureAwait(false);
 
     /// <summary>Gets the permit that a call needs, if any. It has its slot before, and again if it may start.</summary>
     /// <param name="isApproved">A call that only asks for its approval needs no permit.</param>
@@ -88,7 +86,7 @@ internal sealed class CallPermits(
         var call = new WaitingCall(_limit, Tenant, activation.Record.Instance, effect.Number);
         // A release of the application, or an operator, can move a call to another limit while it waits.
         bool isWoken = _place?.Limit == _limit;
-        _slot!.Dispose();
+        Slot.Return();
         // A burst would otherwise fill the transmitter with requests, which the issuer could only refuse.
         using RateLimitLease asking = activation.Tenant.PermitRequests.AttemptAcquire();
         if ((asking.IsAcquired || isWoken) && await AskWithSlotAsync(isWoken).ConfigureAwait(false))
@@ -151,12 +149,12 @@ internal sealed class CallPermits(
         ReturnPermit();
         if (parking is not null)
             await parking.ConfigureAwait(false);
-        _slot?.Dispose();
+        Slot.Return(hasEnded: true);
     }
 
     public void Dispose()
     {
-        _slot?.Dispose();
+        Slot.Return(hasEnded: true);
         ReturnPermit();
     }
 
@@ -181,12 +179,11 @@ internal sealed class CallPermits(
     {
         if (!await AskAsync(isWoken, IsTransient, cancelled).ConfigureAwait(false))
             return false;
-        _slot = activation.Tenant.HostCalls.AttemptAcquire();
-        if (_slot.IsAcquired)
+        if (Slot.TryTake())
             return true;
         // A tenant whose slots are taken could otherwise collect permits, and use them all at once.
         ReturnPermit();
-        await TakeSlotAsync().ConfigureAwait(false);
+        await Slot.TakeAsync(cancelled).ConfigureAwait(false);
         return await AskAsync(isWoken: true, IsTransient, cancelled).ConfigureAwait(false);
     }
 

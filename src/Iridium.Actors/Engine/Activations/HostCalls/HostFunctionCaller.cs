@@ -52,12 +52,13 @@ internal sealed class HostFunctionCaller(
             ? $"{program.Tenant}/{deployment}/{effect.Cause:N}"
             : null;
         IridiumEvent.Ambient.Value = (effect.Depth, cause);
+        HostCallSlot.Ambient.Value = permits.Slot;
         long began = Stopwatch.GetTimestamp();
         using Activity? span = Telemetry.StartHostCall(program, function.Name, effect.TraceParent);
         HostResultData result;
         try
         {
-            await permits.TakeSlotAsync().ConfigureAwait(false);
+            await permits.Slot.TakeAsync(cancelled).ConfigureAwait(false);
             HostFunctions host = await hosts.GetAsync(activation.Tenant).ConfigureAwait(false);
             await RequireServedAsync(activation, host).ConfigureAwait(false);
             result = await ledger.RunAsync(host, heapBytes, () => RunAsync(host)).ConfigureAwait(false);
