@@ -80,6 +80,30 @@ public sealed class StorageTests : StoreTest
     }
 
     [Fact]
+    public async Task The_ceiling_outlasts_a_node_and_follows_a_lower_limit_only_as_the_bytes_do()
+    {
+        const int Megabyte = 1 << 20;
+        ProgramRecord program = await CreateAsync("p");
+        await OvershootAsync(Store, limit: Megabyte);
+        await Store.CommitAsync(Append(program, 2) with { Entry = Entry(2, 3 * Megabyte) });
+        Assert.Equal(0, await OvershootAsync(Store, limit: 1000));
+
+        await Store.CommitAsync(Append(program, 3) with { Entry = Entry(3, Megabyte) });
+        await Account.CountAsync();
+
+        Assert.InRange(await OvershootAsync(Connect(), limit: 1000), Megabyte, Megabyte + 1000);
+
+        static async Task<long> OvershootAsync(ProgramStore node, long limit)
+        {
+            StorageAccount account = node.Database.Storage[Tenant];
+            var usage = new TenantUsage { StoredBytes = (await account.CountAsync()).Stored };
+            account.Observe(usage, new() { MaxStoredBytes = limit }, null);
+            await account.CountAsync();
+            return account.Overshoot!.Value;
+        }
+    }
+
+    [Fact]
     public async Task An_estimate_never_refuses()
     {
         await CreateAsync("p");

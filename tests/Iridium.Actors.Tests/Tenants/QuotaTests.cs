@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Tests.Events;
 using static Iridium.Tests.TestNode;
 
@@ -218,6 +219,23 @@ public sealed class QuotaTests : EventTest
 
         await Host.Tenants.SuspendAsync(Client.Tenant);
         Assert.Equal(Enumerable.Repeat("its tenant is suspended", 2), await QueuedAsync());
+    }
+
+    [Theory, InlineData(""), InlineData(", per='subject'")]
+    public async Task The_budget_for_history_removes_journals_and_output_before_runs(string form)
+    {
+        await StartNodeAsync();
+        await DeployAsync("app", $"import os\n@on('go'{form})\ndef go(event): print(os.urandom(2000).hex())");
+        for (int count = 0; count < 20; count++)
+            await PublishAsync("go");
+        await RunsAsync(RunStatus.Succeeded, 20);
+        await Host.Tenants.SetLimitsAsync(Client.Tenant, new TenantLimits { MaxHistoryBytes = 50_000 });
+        StorageAccount account = Host.Services.Session.Store!.Database.Storage[Client.Tenant];
+
+        await account.MaintainAsync();
+
+        Assert.InRange((await account.CountAsync()).History, 25_000, 50_000);
+        Assert.Equal(20, Runs("succeeded"));
     }
 
     private Task LimitAsync(long? bytes) =>

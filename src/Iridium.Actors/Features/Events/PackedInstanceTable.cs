@@ -129,6 +129,28 @@ internal sealed class PackedInstanceTable(SqlDatabase database)
     public async Task<bool> DeleteAsync(ProgramId id) =>
         await database.DeleteAsync(id.Tenant, Deletion(IsOf(id))).ConfigureAwait(false) > 0;
 
+    /// <summary>Removes the instances of a tenant that have started before a time. Their runs stay.</summary>
+    public async Task DeleteBeforeAsync(long tenant, DateTimeOffset time)
+    {
+        for (long after = 0; after < long.MaxValue; )
+        {
+            // Most old runs have lost theirs already, so a page is bounded by the rows that it reads.
+            SqlText next = $"""
+                SELECT number, packed_instance IS NOT NULL AND started_at < {time} AS is_old FROM iridium_run
+                WHERE tenant = {tenant} AND number > {after} ORDER BY number LIMIT {DeletionPage:literal}
+                """;
+            IReadOnlyList<(long Number, bool IsOld)> page = await database
+                .QueryAsync(NodeTask.Housekeeping, next, row => (row.Long("number"), row.Bool("is_old")))
+                .ConfigureAwait(false);
+            long[] old = [.. page.Where(run => run.IsOld).Select(run => run.Number)];
+            if (old.Length > 0)
+                await database
+                    .DeleteAsync(NodeTask.Housekeeping, Deletion($"tenant = {Db.Hidden(tenant)} AND number IN {old}"))
+                    .ConfigureAwait(false);
+            after = page.Count < DeletionPage ? long.MaxValue : page[^1].Number;
+        }
+    }
+
     private static SqlText IsOf(ProgramId id) => $"r.tenant = {TenantTable.IdOf(id.Tenant)} AND r.program = {id.Name}";
 
     private static SqlText RunsOf(JobRecord job) =>

@@ -5,7 +5,9 @@ namespace Iridium.Actors.Engine.Store;
 
 /// <summary>Removes the oldest history of a tenant that has more than its budget.</summary>
 /// <remarks>
-/// The cutoff is found from the newest end, so two nodes that do this at once remove no more than one would.
+/// Journals and output go first, because only a run's row says what has become of its work. The log of events and runs
+/// is cut beyond three quarters of the budget, so that the latest runs can still be debugged.
+/// A cutoff is found from the newest end, so two nodes that do this at once remove no more than one would.
 /// </remarks>
 internal sealed class HistoryBudget(SqlDatabase database, StorageScan scan)
 {
@@ -16,10 +18,21 @@ internal sealed class HistoryBudget(SqlDatabase database, StorageScan scan)
 
     public async Task EnforceAsync(long budget)
     {
-        if (await FindCutoffAsync(budget).ConfigureAwait(false) is not { } first)
+        // Without this margin, every further row would cost another scan.
+        long margin = budget / 8;
+        List<Portion> minutes = await SumAsync(scan.ReadAsync(TimeSpan.FromMinutes(1))).ConfigureAwait(false);
+        long log = Math.Min(minutes.Where(one => one.IsLog).Sum(one => one.Bytes), budget / 4 * 3);
+        long? ofLog = await FindCutoffAsync(minutes, isLog: true, log, margin).ConfigureAwait(false);
+        long? ofRest = await FindCutoffAsync(minutes, isLog: false, budget - margin - log, margin)
+            .ConfigureAwait(false);
+        if (ofLog is { } kept)
+            await new EventLog(database)
+                .PruneAsync(scan.Tenant, DateTimeOffset.FromUnixTimeMilliseconds(kept))
+                .ConfigureAwait(false);
+        if (new[] { ofLog, ofRest }.Max() is not { } first)
             return;
         var cutoff = DateTimeOffset.FromUnixTimeMilliseconds(first);
-        await new EventLog(database).PruneAsync(scan.Tenant, cutoff).ConfigureAwait(false);
+        await new PackedInstanceTable(database).DeleteBeforeAsync(scan.Tenant, cutoff).ConfigureAwait(false);
         await foreach (List<StoredPortion> page in scan.ReadAsync(Millisecond, (first, first)).ConfigureAwait(false))
         {
             IEnumerable<long> programs = page.Where(one => one.Period < first)
@@ -61,45 +74,47 @@ internal sealed class HistoryBudget(SqlDatabase database, StorageScan scan)
         return true;
     }
 
-    /// <returns>The first millisecond since 1970 whose history stays; null if all does.</returns>
-    private async Task<long?> FindCutoffAsync(long budget)
+    /// <returns>The first millisecond since 1970 whose history of one kind stays; null if all does.</returns>
+    private async Task<long?> FindCutoffAsync(List<Portion> minutes, bool isLog, long room, long margin)
     {
-        // Without this margin, every further row would cost another scan.
-        long margin = budget / 8;
         const long Minute = TimeSpan.MillisecondsPerMinute;
-        var minutes = scan.ReadAsync(TimeSpan.FromMinutes(1));
-        if (await FindOverflowAsync(minutes, budget - margin).ConfigureAwait(false) is not var (minute, bytes))
+        if (FindOverflow(minutes) is not { } minute)
             return null;
-        long end = (minute + 1) * Minute;
-        if (bytes <= margin)
+        long end = (minute.Period + 1) * Minute;
+        if (minute.Bytes <= margin)
             return end;
 
         // A burst can put all history into one minute, and its newest part must stay.
         var milliseconds = scan.ReadAsync(Millisecond, (end - Minute, end - 1));
-        return (await FindOverflowAsync(milliseconds, budget - margin).ConfigureAwait(false))?.Period + 1;
+        return FindOverflow(await SumAsync(milliseconds).ConfigureAwait(false))?.Period + 1;
+
+        // The latest period that does not fit together with those after it.
+        Portion? FindOverflow(List<Portion> periods)
+        {
+            long left = room;
+            return periods.Find(one => one.IsLog == isLog && (left -= one.Bytes) < 0);
+        }
     }
 
-    /// <summary>Returns the latest period that does not fit together with those after it; null if all fit.</summary>
-    private static async Task<(long Period, long Bytes)?> FindOverflowAsync(
-        IAsyncEnumerable<List<StoredPortion>> pages,
-        long room
-    )
+    /// <returns>The latest period first.</returns>
+    private static async Task<List<Portion>> SumAsync(IAsyncEnumerable<List<StoredPortion>> pages)
     {
-        Dictionary<long, long> periods = [];
+        Dictionary<(long Period, bool IsLog), long> sums = [];
         await foreach (List<StoredPortion> page in pages.ConfigureAwait(false))
         {
-            foreach (StoredPortion portion in page)
+            foreach (StoredPortion portion in page.Where(portion => portion.Period is not null))
             {
-                if (portion.Period is { } period)
-                    periods[period] = periods.GetValueOrDefault(period) + portion.Bytes;
+                (long, bool) key = (portion.Period!.Value, portion.Kind == StorageKind.Log);
+                sums[key] = sums.GetValueOrDefault(key) + portion.Bytes;
             }
         }
-        foreach ((long period, long bytes) in periods.OrderByDescending(one => one.Key))
-        {
-            room -= bytes;
-            if (room < 0)
-                return (period, bytes);
-        }
-        return null;
+        return
+        [
+            .. from sum in sums
+            orderby sum.Key.Period descending
+            select new Portion(sum.Key.Period, sum.Key.IsLog, sum.Value),
+        ];
     }
+
+    private sealed record Portion(long Period, bool IsLog, long Bytes);
 }

@@ -68,11 +68,11 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, Semaph
     /// <summary>What each program stored when it first ran above the ceiling; null below that.</summary>
     private Dictionary<long, long>? _sizes;
 
-    /// <summary>What the tenant stored when this node learned its limit, which can be far lower.</summary>
-    private long _inherited;
+    /// <inheritdoc cref="FindCeiling"/>
+    private long? _ceiling;
 
     /// <param name="Budget">For history; null if the tenant has the default.</param>
-    private sealed record TenantRow(long Id, long StoredBytes, long HistoryBytes, long? Budget);
+    private sealed record TenantRow(long Id, long StoredBytes, long HistoryBytes, long? Budget, long? Ceiling);
 
     /// <summary>This node's last count; zero if it has made none.</summary>
     public StorageCount Count
@@ -107,7 +107,7 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, Semaph
     /// <summary>By how much its programs have passed the ceiling, apart from what they had stored before.</summary>
     public long? Overshoot =>
         _limits?.MaxStoredBytes is { } limit && Count is var count
-            ? count.Stored - count.Queued - Math.Max(StorageCount.CeilingOf(limit), _inherited)
+            ? count.Stored - count.Queued - Math.Max(StorageCount.CeilingOf(limit), _ceiling ?? count.Stored)
             : null;
 
     /// <summary>Other nodes learn of growth only from a count, so one precedes the end of this node's share.</summary>
@@ -131,8 +131,6 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, Semaph
         lock (_gate)
         {
             hasNewBudget = limits.MaxHistoryBytes != _limits?.MaxHistoryBytes;
-            if (limits.MaxStoredBytes != _limits?.MaxStoredBytes)
-                _inherited = usage.StoredBytes;
             _observed = new StorageCount(usage.StoredBytes, usage.HistoryBytes);
             _limits = limits;
             _defaultLimit = defaultLimit;
@@ -375,16 +373,18 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, Semaph
         try
         {
             StorageCount count = default;
+            long? ceiling = null;
             if (await ReadTenantAsync().ConfigureAwait(false) is { } row)
             {
                 count = await ScanOf(row).CountAsync().ConfigureAwait(false);
+                ceiling = FindCeiling(row.Ceiling, count);
                 // On a full disk the count still holds for this node.
-                if ((count.Stored, count.History) != (row.StoredBytes, row.HistoryBytes))
-                    await TryAsync(() => SaveAsync(row.Id, count)).ConfigureAwait(false);
+                if ((count.Stored, count.History, ceiling) != (row.StoredBytes, row.HistoryBytes, row.Ceiling))
+                    await TryAsync(() => SaveAsync(row.Id, count, ceiling)).ConfigureAwait(false);
             }
             lock (_gate)
             {
-                _count = count;
+                (_count, _ceiling) = (count, ceiling);
                 _observed = count;
                 _countedAt = database.Environment.Elapsed;
                 _added -= before.Added;
@@ -398,21 +398,34 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, Semaph
         }
     }
 
+    /// <summary>Returns up to how many bytes the tenant's programs may grow; null without a limit.</summary>
+    /// <remarks>
+    /// It follows a lower limit only as the stored bytes do, or an operator could stop all started runs. It never
+    /// follows those bytes upward, and is stored, or each restart would give a hostile worker new room.
+    /// </remarks>
+    private long? FindCeiling(long? previous, StorageCount count) =>
+        _limits is not { } limits ? previous
+        : limits.MaxStoredBytes is not { } limit ? null
+        : Math.Max(StorageCount.CeilingOf(limit), Math.Min(previous ?? long.MaxValue, count.Stored));
+
     private StorageScan ScanOf(TenantRow row) => new(database, scans, row.Id, tenant);
 
     private Task<TenantRow?> ReadTenantAsync() =>
         database.FindAsync<TenantRow>(
             NodeTask.Housekeeping,
             $"""
-            SELECT id, stored_bytes, history_bytes, COALESCE(max_history_bytes, max_stored_bytes) AS budget
+            SELECT id, stored_bytes, history_bytes, COALESCE(max_history_bytes, max_stored_bytes) AS budget, ceiling
             FROM iridium_tenant WHERE name = {tenant}
             """
         );
 
-    private Task<int> SaveAsync(long id, StorageCount count) =>
+    private Task<int> SaveAsync(long id, StorageCount count, long? ceiling) =>
         database.ExecuteAsync(
             NodeTask.Housekeeping,
             "count",
-            $"UPDATE iridium_tenant SET stored_bytes = {count.Stored}, history_bytes = {count.History} WHERE id = {id}"
+            $"""
+            UPDATE iridium_tenant SET stored_bytes = {count.Stored}, history_bytes = {count.History},
+                ceiling = {ceiling} WHERE id = {id}
+            """
         );
 }

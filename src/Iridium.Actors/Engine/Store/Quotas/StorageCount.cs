@@ -1,6 +1,6 @@
 namespace Iridium.Actors.Engine.Store;
 
-/// <summary>What bytes outside history are.</summary>
+/// <summary>What some bytes are.</summary>
 internal enum StorageKind
 {
     State,
@@ -8,6 +8,9 @@ internal enum StorageKind
 
     /// <summary>Events whose handlers have yet to start.</summary>
     Queued,
+
+    /// <summary>The rows of other events and of runs, which say what has happened.</summary>
+    Log,
 }
 
 /// <summary>What needs room. A limit stops new work, and never makes the work that has started wait.</summary>

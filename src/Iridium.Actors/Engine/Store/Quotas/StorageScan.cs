@@ -105,6 +105,7 @@ internal sealed class StorageScan(SqlDatabase database, SemaphoreSlim permits, l
     private static SqlText KindOf(StoreTable table) =>
         $"""
             CASE WHEN {StoreTable.Expand(table.IsQueued)} THEN {(long)StorageKind.Queued:literal}
+                WHEN {StoreTable.Expand(table.IsLog)} THEN {(long)StorageKind.Log:literal}
                 ELSE {(long)table.Kind:literal} END AS storage_kind
             """;
 

@@ -36,8 +36,7 @@ internal sealed partial record StoreTable(string Name, string Size)
 
     private const string RunsOfEvent = """
         (SELECT COALESCE(SUM(300 + 4 * length(u.program) + length(u.cause)
-            + COALESCE(length(u.outcome), 0) + COALESCE(length(u.traceback), 0)
-            + COALESCE(length(u.packed_instance), 0) + COALESCE(length(u.call), 0)), 0)
+            + COALESCE(length(u.outcome), 0) + COALESCE(length(u.traceback), 0) + COALESCE(length(u.call), 0)), 0)
         FROM iridium_run u WHERE u.tenant = @tenant AND u.event = @number)
         """;
 
@@ -60,7 +59,7 @@ internal sealed partial record StoreTable(string Name, string Size)
         {
             History = (
                 $"""
-                @ended_at IS NOT NULL AND @wake_at IS NULL AND {HasNoFailure}
+                @ended_at IS NOT NULL AND @wake_at IS NULL AND {HasNoFailure} AND {HasNoQueuedCall("@")}
                     AND (SELECT 1 FROM iridium_call c WHERE c.tenant = @tenant AND c.instance = @instance
                     AND c.handled_at IS NULL LIMIT 1) IS NULL
                 """,
@@ -128,6 +127,7 @@ internal sealed partial record StoreTable(string Name, string Size)
         {
             IsPaged = true,
             IsQueued = HasQueuedRun,
+            IsLog = "TRUE",
             IsCounted = "@data IS NOT NULL",
             History = ($"{UnfinishedDeployment} IS NULL", "@published_at"),
             Deployment = UnfinishedDeployment,
@@ -136,11 +136,16 @@ internal sealed partial record StoreTable(string Name, string Size)
         new("iridium_fanout", "50 + #routed_to") { IsCounted = "FALSE", IsDeletedWithTenant = true },
         new(
             "iridium_run",
-            "300 + 2 * #deployment + 2 * #program + 2 * #subject + #target + #call + #cause + #outcome + #traceback"
+            """
+            CASE WHEN @event IS NOT NULL THEN #packed_instance ELSE
+                300 + 2 * #deployment + 2 * #program + 2 * #subject + #target + #call + #cause + #outcome + #traceback
+            END
+            """
         )
         {
             IsPaged = true,
-            IsCounted = "@event IS NULL",
+            IsCounted = "@event IS NULL OR @packed_instance IS NOT NULL",
+            IsLog = "@event IS NULL",
             History = ("@ended_at IS NOT NULL AND @status <> 'failed'", "@started_at"),
             Deployment = "@deployment",
             IsDeletedWithProgram = true,
@@ -165,6 +170,9 @@ internal sealed partial record StoreTable(string Name, string Size)
 
     /// <summary>The condition that a row counts as <see cref="StorageKind.Queued"/> instead.</summary>
     public string IsQueued { get; init; } = "FALSE";
+
+    /// <summary>The same for <see cref="StorageKind.Log"/>.</summary>
+    public string IsLog { get; init; } = "FALSE";
 
     /// <summary>The condition that a row is history, and the time by which it is removed; null if none is.</summary>
     public (string Condition, string Time)? History { get; init; }
@@ -201,6 +209,13 @@ internal sealed partial record StoreTable(string Name, string Size)
 
     /// <summary>The indexed column with the time at which the sweep deletes a row; null if it has none.</summary>
     public string? ExpiresAt { get; init; }
+
+    /// <summary>Returns the condition that a program has no redelivered call that its deletion would end.</summary>
+    public static string HasNoQueuedCall(string program) =>
+        $"""
+            (SELECT 1 FROM iridium_run q WHERE q.tenant = {program}tenant AND q.instance = {program}instance
+                AND {Db.Unindexed("q.status")} = 'queued' LIMIT 1) IS NULL
+            """;
 
     /// <summary>Returns one of the expressions as SQL.</summary>
     public static SqlText Expand(string expression) =>

@@ -118,6 +118,7 @@ CREATE TABLE iridium_tenant (
     expired_deletion BIGINT NOT NULL DEFAULT 0, -- The number of its latest deletion whose row has expired.
     stored_bytes BIGINT NOT NULL DEFAULT 0, -- Code, state, results and unfinished work.
     history_bytes BIGINT NOT NULL DEFAULT 0,
+    ceiling BIGINT,                         -- Far above these stored bytes, its workers get no steps.
     pruned_before TIMESTAMPTZ,              -- The budget for history has removed the finished events before this time.
     nearly_full_at TIMESTAMPTZ,             -- When it was last told that it is nearly full.
     recounts BIGINT NOT NULL DEFAULT 0,     -- Fences the repairs of iridium_usage.
@@ -710,7 +711,7 @@ CREATE TABLE iridium_run (
         'dismissed', 'cancelled', 'skipped')),
     holds_events BOOLEAN NOT NULL DEFAULT FALSE, -- While it is failed, its instance's events and timers wait.
     failure_group TEXT NOT NULL DEFAULT '', -- The id of its failure's group, once the sweep has chosen that.
-    instance BIGINT,                        -- The program whose end or deletion can still change the row.
+    instance BIGINT,                        -- The program that can still change the row; negative for a name without one.
     event BIGINT,                           -- The number of its event, or of the event whose handler has set or sent it.
     handler TEXT,                           -- The function that gets that event; null for a timer or a send.
     call_key TEXT,                          -- The key of that event's row in the inbox.
