@@ -166,10 +166,13 @@ internal sealed record Invoke(string Function, byte[] Arguments, CallMode Mode) 
     public bool IsJson { get; init; }
 
     /// <summary>
-    /// Whether it starts a failed call of the program anew. Like an event, it has a queued run and a row in the inbox
+    /// Whether it starts a failed timer or send anew. Like an event, it has a queued run and a row in the inbox
     /// under its <see cref="IdempotencyKey"/>.
     /// </summary>
     public bool IsFromInbox { get; init; }
+
+    /// <summary>Whether that call has failed under the program's own name. Then it also starts a successor.</summary>
+    public bool IsOwn { get; init; }
 
     /// <summary>For a converted call with an idempotency key: a hash of its JSON. Otherwise 0.</summary>
     public uint JsonHash { get; init; }

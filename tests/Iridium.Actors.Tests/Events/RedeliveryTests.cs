@@ -231,6 +231,72 @@ public sealed class RedeliveryTests : EventTest
         await NotesAsync("x");
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_failed_call_stays_open_when_a_request_replaces_its_instance(bool isInterrupted)
+    {
+        await StartNodeAsync();
+        await ForceAsync("wait()\n1 / 0\ndef take(name): pass");
+        await DeployAsync("shop", Handler("copy", "", "send(instance('app', 'k').take, event.data)"));
+        ProgramHandle instance = Client.GetProgram("app", "k");
+        await PublishAllAsync("x");
+        await RunsAsync(RunStatus.Waiting, 1);
+        Released.SetResult();
+        await RunsAsync(RunStatus.Failed, 1);
+        await DeployAsync("app", "def take(name): note(name)");
+        ProgramStore store = Host.Services.Session.Store!;
+        await Until(async () => (await store.FindProgramAsync(instance.Id))!.State.Owner is null);
+
+        if (isInterrupted)
+            await store.Deletions.DeleteProgramAsync((await store.FindProgramAsync(instance.Id))!, true);
+        else
+        {
+            await instance.SendAsync("take", ["y"]);
+            await NotesAsync("y");
+            Assert.Equal(1, (await instance.DescribeAsync()).OpenFailures);
+        }
+
+        await RunsAsync(RunStatus.Failed, 1);
+        Assert.Equal(1, await RedeliverAsync(All with { Again = true }));
+        await NotesAsync("x");
+        await Host.AssertIntactAsync();
+    }
+
+    [Theory, InlineData(""), InlineData(PerSubject)]
+    public async Task The_failed_timer_of_a_terminated_instance_starts_anew_in_a_successor(string form)
+    {
+        string source =
+            "def ring(text): note(text + str(1 // 0))\n" + Handler("copy", form, "send(ring, event.data, after=0.01)");
+        await DeployAsync("app", source);
+        await PublishAllAsync("x");
+        await RunsAsync(RunStatus.Failed, 1);
+        string name = (await Client.ListRunsAsync(new()).FirstAsync()).Program;
+        await Client.GetProgram("app", name["app/".Length..]).TerminateAsync();
+        await DeployAsync("app", source.Replace("1 // 0", "1"));
+
+        Assert.Equal(1, await RedeliverAsync(All with { Again = true }));
+
+        await NotesAsync("x1");
+        await RunsAsync(RunStatus.Succeeded, 2);
+    }
+
+    [Fact]
+    public async Task Redelivered_sends_keep_their_order_and_end_with_the_commit_that_accepts_them()
+    {
+        await DeployAsync("app", "def go():\n    for n in range(30): send(instance('other').take, str(n))");
+        await Client.GetProgram("app").SendAsync("go", []);
+        await RunsAsync(RunStatus.Failed, 30);
+        await DeployAsync("other", "def take(text): note(text)");
+        DeploymentHandle other = Client.GetDeploymentHandle("other");
+        await other.SetStateAsync(DeploymentState.Paused);
+        Assert.Equal(30, await RedeliverAsync(All with { Again = true }));
+
+        await other.SetStateAsync(DeploymentState.Active);
+
+        await NotesAsync([.. Enumerable.Range(0, 30).Select(n => $"{n}")]);
+        // An export would take a send that is still queued for one that has not arrived.
+        Assert.Empty(await Client.ListRunsAsync(new() { Status = RunStatus.Queued }).ToArrayAsync());
+    }
+
     [Fact]
     public async Task A_failed_send_fails_again_until_its_target_exists()
     {

@@ -206,13 +206,14 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
         Tenant tenant,
         ClusterClock clock,
         Creation? creation = null,
-        long previousDeletion = 0
+        NameDeletions deletions = default
     ) =>
         new(
             NewRecord(id, template, templateHash, creation?.Node, clock) with
             {
                 Parent = creation?.Parent,
-                PreviousDeletion = previousDeletion,
+                PreviousDeletion = deletions.Latest,
+                Failures = new(HasOpen: deletions.HaveLeftRuns, Holder: null),
                 StartedBy = creation?.StartId ?? 0,
             },
             IsNew: true,

@@ -304,23 +304,27 @@ internal static class PlacementPolicy
 
     /// <summary>
     /// A service that never started does not keep its name, and <c>start()</c> takes over the name of one that has
-    /// ended. So does an event, if the program cannot start again by itself because it has ended without running.
+    /// ended. So does an event or a redelivered timer, if the program has ended without running.
     /// An instance that has ended because its deployment was disabled makes room for any call.
     /// </summary>
     private static bool GivesUpName(ProgramRecord record, Request request) =>
         record.Origin.Kind == ProgramKind.Service
         && request.Creation is { } creation
         && (
-            record.State.Status == ProgramStatus.Failed
+            // Only start() gives a child a successor, and without one nobody could dismiss its failures.
+            (record.State.Status == ProgramStatus.Failed && (record.OpenFailures == 0 || IsOfDeployment(record)))
             || (
-                record.State is { Status.IsFinal: true, Detail: DeploymentStates.WasDisabled }
-                && record.Id.Deployment == record.Origin.Deployment
+                record.State is { Status.IsFinal: true, Detail: DeploymentStates.WasDisabled } && IsOfDeployment(record)
             )
             || (
-                record.State is { Status.IsFinal: true, Detail: not null } && request.Body is Invoke { Event: not null }
+                record.State is { Status.IsFinal: true, Detail: not null }
+                && IsOfDeployment(record)
+                && request.Body is Invoke { Event: not null } or Invoke { IsOwn: true }
             )
             || (record.State.Status.IsFinal && creation.Template is not null && !record.WasStartedBy(creation))
         );
+
+    private static bool IsOfDeployment(ProgramRecord record) => record.Id.Deployment == record.Origin.Deployment;
 
     private static Placement CheckCrashes(CatalogState state, bool hasNodeDied, DateTimeOffset now)
     {

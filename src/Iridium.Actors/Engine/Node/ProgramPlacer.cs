@@ -102,7 +102,11 @@ internal sealed class ProgramPlacer(
             (ProgramRecord? record, NameDeletions deletions) = await store
                 .Names.FindAsync(request.Program)
                 .ConfigureAwait(false);
-            if (record is null && isOfOneEvent && request.Body is not Invoke { Event: not null })
+            if (
+                record is null
+                && isOfOneEvent
+                && request.Body is not (Invoke { Event: not null } or Invoke { IsOwn: true })
+            )
                 return await RefuseWithoutEventAsync(request.Program, store).ConfigureAwait(false);
             if (record is null)
                 return await CreateAsync(request, tenant, deletions).ConfigureAwait(false);
@@ -220,16 +224,7 @@ internal sealed class ProgramPlacer(
         if (!await TryLoadImagesAsync(tenant, template, mayBeBehind ? latest : null).ConfigureAwait(false))
             return WaitForMemory(tenant);
         Blob image = await catalog.GetImageAsync(tenant.Name, template.Image).ConfigureAwait(false);
-        Activation activation = Activation.OfNewProgram(
-            id,
-            template,
-            hash,
-            image,
-            tenant,
-            clock,
-            creation,
-            deletions.Latest
-        );
+        Activation activation = Activation.OfNewProgram(id, template, hash, image, tenant, clock, creation, deletions);
         if (mayBeBehind)
             activation.Offer(await upgrades.FindAsync(id, template.Deployment, template.Version).ConfigureAwait(false));
         return new Placement.Here(activation);

@@ -122,8 +122,6 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
 
     public UsageSamples Usage { get; } = new(database);
 
-    public CallRedeliveries RedeliveredCalls => new(database, options.HistoryRetention);
-
     public Sweeper Sweeper => new(this, options);
 
     /// <summary>
@@ -193,6 +191,12 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
             RunRepairs.Dismiss(transaction, locked.Record);
             return locked.Record.OpenFailures;
         });
+
+    /// <inheritdoc cref="Redeliveries.RefuseAsync"/>
+    public Task<bool> RefuseCallAsync(InboxRow call, Failed refusal) =>
+        database.WriteAsync(call.Target.Tenant, "inbox", transaction =>
+            Redeliveries.RefuseAsync(transaction, call, refusal, database.Environment.Time.GetUtcNow(), options)
+        );
 
     public Task SetPreferredNodeAsync(ProgramRecord program, string? alias) =>
         database.ExecuteAsync(

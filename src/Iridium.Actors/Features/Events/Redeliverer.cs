@@ -77,29 +77,21 @@ internal sealed class Redeliverer(string tenant, NodeServices node, ProgramStore
         {
             throw new StepPostponedException(obstacle);
         }
-        if (
-            scope.Calls > 0
-            && await store.RedeliveredCalls.StepAsync(job, scope, limit, node.Clock.Now).ConfigureAwait(false)
-                is > 0
-                    and var calls
-        )
-        {
-            node.Inbox.NudgeNotices(tenant);
-            return calls;
-        }
         // A deployment that an event has yet to reach would seem to have missed it, and would get it twice.
         await store.Events.Fanout.FinishAsync(tenant, node.Clock.Now).ConfigureAwait(false);
-        List<ExaminedEvent> page = await _table.StepAsync(job, scope, limit, node.Clock.Now).ConfigureAwait(false);
+        (int calls, List<ExaminedEvent> page) = await _table
+            .StepAsync(job, scope, limit, node.Clock.Now)
+            .ConfigureAwait(false);
 
         // These events were history, and are unfinished work again.
         List<ExaminedEvent> queued = page.FindAll(logged => logged.Deliveries.Length > 0);
         long bytes = queued.Sum(logged => logged.Bytes + (1 + 2 * logged.Deliveries.Length) * EventLog.RowBytes);
         store.Database.Storage.Add(tenant, bytes);
-        if (scope.LastRun > 0 && queued.Count > 0)
+        if (scope.LastRun > 0 && calls + queued.Count > 0)
             node.Inbox.NudgeNotices(tenant);
         foreach (string target in queued.SelectMany(one => one.Deliveries).Select(one => one.Route.Target).Distinct())
             node.Inbox.NudgeEvents(new ProgramId(tenant, target));
-        return page.Count;
+        return calls + page.Count;
     }
 
     private async Task<Tenant> AdmitAsync()

@@ -1,10 +1,12 @@
 using System.Text.Json;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Failures;
 using Iridium.Actors.Features.Pauses;
 using Iridium.Actors.Features.Runs;
 using Iridium.Actors.Features.Schedules;
 using Iridium.Palladium.Code;
+using Iridium.Runtime.Runs;
 
 namespace Iridium.Actors.Features.Events;
 
@@ -47,7 +49,7 @@ internal sealed record ExaminedEvent(long Number, StoredEvent Header, DateTimeOf
     public long Routing { get; init; }
 }
 
-/// <summary>The jobs that take logged events to a deployment's inbox.</summary>
+/// <summary>The jobs that take logged events, and failed timers and sends, to the inbox.</summary>
 /// <remarks>
 /// A step decides and writes under the tenant's lock, so two jobs never deliver one event twice. It also locks the
 /// programs of the runs that it replaces; see <see cref="RunRepairs"/>.
@@ -55,6 +57,8 @@ internal sealed record ExaminedEvent(long Number, StoredEvent Header, DateTimeOf
 internal sealed class Redeliveries(SqlDatabase database)
 {
     private sealed record BeforeRelease(string? Handlers, DateTimeOffset InstalledAt, long LastEvent, bool IsDisabled);
+
+    private sealed record FailedCall(long Number, long Instance);
 
     /// <summary>Bounds a redelivery by the events and the runs that exist now.</summary>
     public async Task<RedeliveryScope> ScopeOfAsync(string tenant, string deployment, RedeliveryOptions options)
@@ -66,7 +70,7 @@ internal sealed class Redeliveries(SqlDatabase database)
             Event = options.Event,
             Run = options.Run,
         };
-        SqlText calls = $"SELECT COUNT(*) {CallRedeliveries.FailedIn(scope)}";
+        SqlText calls = $"SELECT COUNT(*) {CallsOf(scope)}";
         return options.Again
             ? scope with
             {
@@ -147,45 +151,95 @@ internal sealed class Redeliveries(SqlDatabase database)
     /// <summary>Returns the number of the last event that a job has examined.</summary>
     public static long PositionOf(JobRecord job) => JobRecord.ParseId(job.After ?? "") ?? 0;
 
-    /// <summary>Queues a job's next events, unless another node has taken this step or the job has ended.</summary>
-    /// <returns>The events that it has examined.</returns>
-    public Task<List<ExaminedEvent>> StepAsync(JobRecord job, RedeliveryScope scope, int limit, DateTimeOffset now) =>
-        database.WriteAsync<List<ExaminedEvent>>(job.Description.Tenant, "job", async transaction =>
+    /// <summary>Queues a job's next calls or else events, unless this step is taken or the job has ended.</summary>
+    /// <returns>What it has examined.</returns>
+    public Task<(int Calls, List<ExaminedEvent> Events)> StepAsync(
+        JobRecord job,
+        RedeliveryScope scope,
+        int limit,
+        DateTimeOffset now
+    ) => database.WriteAsync<(int, List<ExaminedEvent>)>(scope.Tenant, "job", async transaction =>
         {
+            SqlText next = $"SELECT r.number, r.instance {CallsOf(scope)} ORDER BY +r.number LIMIT {limit}";
+            List<FailedCall> calls = scope.Calls > 0 ? await transaction.QueryAsync<FailedCall>(next) : [];
             // A deletion also locks programs before their tenant.
-            Dictionary<long, ProgramRecord> programs = await LockProgramsAsync(transaction, scope, job, limit);
-            if (await TakeStepAsync(transaction, job, scope) is not { } tenant)
-                return [];
+            Dictionary<long, ProgramRecord> programs = await LockProgramsAsync(transaction, scope, job, limit, calls);
+            long? owner = await TenantTable.LockAsync(transaction, scope.Tenant);
+            await PauseTable.RequireNoTransferAsync(transaction, scope.Tenant);
+            SqlText take = $"""
+                UPDATE iridium_job SET step = step + 1 WHERE id = {job.Id} AND step = {job.Step} AND status = 'running'
+                """;
+            if (owner is not { } tenant || await transaction.ExecuteAsync(take) == 0)
+                return (0, []);
+            if (calls.Count > 0)
+            {
+                long[] numbers = [.. calls.Select(call => call.Number)];
+                JobTable.Count(transaction, job, JobCounts.Of(await QueueAsync(transaction, tenant, numbers, now)));
+                foreach (ProgramRecord program in programs.Values)
+                    RunRepairs.Release(transaction, program);
+                return (calls.Count, []);
+            }
             List<ExaminedEvent> page = await ExamineAsync(transaction, scope, PositionOf(job), limit);
             // A run that has ended since the step began is left alone, because its program is not locked.
             page = page.ConvertAll(logged => logged with { Deliveries = Array.FindAll(logged.Deliveries, IsLocked) });
             Queue(transaction, tenant, page, programs, now);
-            JobTable.Count(transaction, job, JobCounts.Of([.. page.Select(OutcomeOf)]));
+            JobTable.Count(
+                transaction,
+                job,
+                JobCounts.Of([.. page.Select(one => OutcomeOf(one.Deliveries is not []))])
+            );
             if (page.Count < limit)
                 JobTable.End(transaction, job, JobStatus.Completed, error: null, now);
             else
                 transaction.Add(
                     $"UPDATE iridium_job SET after_name = {JobRecord.FormatId(page[^1].Number)} WHERE id = {job.Id}"
                 );
-            return page;
+            return (0, page);
 
             bool IsLocked(Redelivery delivery) =>
-                delivery.Replaced is not { Instance: { } instance } run
+                delivery.Replaced is not { Instance: long instance and > 0 } run
                 || run is { HasStarted: false, Status: not RunStatus.Failed }
                 || programs.ContainsKey(instance);
-
-            static JobOutcomeStatus? OutcomeOf(ExaminedEvent logged) =>
-                logged.Deliveries.Length > 0 ? JobOutcomeStatus.Succeeded : JobOutcomeStatus.Skipped;
         });
 
-    /// <summary>Locks a job's tenant, and returns its id; null if the step is taken, or the job has ended.</summary>
-    public static async ValueTask<long?> TakeStepAsync(SqlTransaction transaction, JobRecord job, RedeliveryScope scope)
+    /// <summary>Lets the run of a redelivered call fail, because its target will never take it.</summary>
+    /// <returns>False if its row is gone.</returns>
+    public static async ValueTask<bool> RefuseAsync(
+        SqlTransaction transaction,
+        InboxRow call,
+        Failed refusal,
+        DateTimeOffset now,
+        StoreOptions options
+    )
     {
-        long? tenant = await TenantTable.LockAsync(transaction, scope.Tenant);
-        await PauseTable.RequireNoTransferAsync(transaction, scope.Tenant);
-        SqlText take =
-            $"UPDATE iridium_job SET step = step + 1 WHERE id = {job.Id} AND step = {job.Step} AND status = 'running'";
-        return tenant is not null && await transaction.ExecuteAsync(take) > 0 ? tenant : null;
+        SqlText tenant = TenantTable.IdOf(call.Target.Tenant);
+        long key = ProgramRun.KeyOf(call.Key);
+        SqlText isRun = $"tenant = {tenant} AND program = {call.Sender} AND key = {key} AND retry = 0";
+        List<long> owner = await transaction.QueryAsync<long>(
+            $"SELECT instance FROM iridium_run WHERE {isRun} AND +instance IS NOT NULL"
+        );
+        // A commit also locks the program before its row in the inbox.
+        List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, owner);
+        if (
+            await transaction.ExecuteAsync($"DELETE FROM iridium_inbox WHERE tenant = {tenant} AND key = {call.Key}")
+            == 0
+        )
+            return false;
+        string outcome = RunLog.OutcomeOfSend(refusal);
+        transaction.Add(
+            $"""
+            UPDATE iridium_run SET status = 'failed', ended_at = {now}, outcome = {outcome:encoded},
+                expires_at = CASE WHEN event IS NULL THEN {RunTable.After(now, options.HistoryRetention)} END
+            WHERE {isRun}
+            """
+        );
+        if (locked is not [{ Record: var program }])
+            return true;
+        ProgramFailure failure = RunLog.FailureOfSend(Call.Parser.ParseFrom(call.Payload).Function, outcome, now);
+        var occurrence = FailureOccurrence.Of(failure, program.Origin.Version, now);
+        FailureInbox.Append(transaction, program.Instance, occurrence with { Open = new OpenFailure(key, 0) });
+        RunRepairs.MarkFailing(transaction, $"instance = {program.Instance}");
+        return true;
     }
 
     private static SqlStatement Insert(SqlTransaction transaction, JobRecord job, RedeliveryScope scope)
@@ -204,20 +258,21 @@ internal sealed class Redeliveries(SqlDatabase database)
         SqlTransaction transaction,
         RedeliveryScope scope,
         JobRecord job,
-        int limit
+        int limit,
+        List<FailedCall> calls
     )
     {
         if (scope.LastRun == 0)
             return [];
-        List<long> instances = await transaction.QueryAsync<long>(
-            $"""
+        SqlText ofEvents = $"""
             SELECT DISTINCT r.instance
             FROM (SELECT e.tenant, e.number {EventsOf(scope, PositionOf(job))} {EventQueries.InOrder} LIMIT {limit}) e
             CROSS JOIN iridium_run r {Db.Index("iridium_run_event")}
             WHERE r.tenant = e.tenant AND r.event = e.number AND {Db.Unindexed("r.deployment")} = {scope.Deployment}
                 AND +r.instance IS NOT NULL AND {Db.Unindexed("r.status")} IN ('failed', 'cancelled', 'dismissed')
-            """
-        );
+            """;
+        List<long> instances =
+            calls.Count > 0 ? calls.ConvertAll(call => call.Instance) : await transaction.QueryAsync<long>(ofEvents);
         List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, instances);
         return locked.ToDictionary(program => program.Instance, program => program.Record);
     }
@@ -240,7 +295,8 @@ internal sealed class Redeliveries(SqlDatabase database)
             PastRun failed in replaced.Where(run => run.Status == RunStatus.Failed).DistinctBy(run => run.Instance)
         )
         {
-            ProgramRecord program = programs[failed.Instance!.Value];
+            if (!programs.TryGetValue(failed.Instance!.Value, out ProgramRecord? program))
+                continue;
             RunRepairs.Release(transaction, program);
             // The event that has been first is about to be second, where no commit would end its long pause.
             if (program.Failures.Holder is not null && !EventNames.IsOwnName(failed.Program))
@@ -259,6 +315,63 @@ internal sealed class Redeliveries(SqlDatabase database)
                 EventRouter.Add(transaction, routed, delivery.Route, logged.Routing);
             }
         }
+    }
+
+    /// <summary>Closes failed timers and sends, and adds a queued run and a row in the inbox for each.</summary>
+    private async ValueTask<JobOutcomeStatus?[]> QueueAsync(
+        SqlTransaction transaction,
+        long tenant,
+        long[] calls,
+        DateTimeOffset now
+    )
+    {
+        List<long> won = await transaction.QueryAsync<long>(
+            $"""
+            UPDATE iridium_run SET status = 'retried' WHERE tenant = {Db.Hidden(tenant)} AND number IN {calls}
+                AND {Db.Unindexed("status")} = 'failed' RETURNING number
+            """
+        );
+        foreach (long number in won.Order())
+        {
+            // Numbers repeat after an import, and the target must not take this call for an earlier one.
+            string key = $"{InboxQueue.Calls}{database.Environment.NewAscendingId():x}-{number:x}";
+            SqlText failed = $"FROM iridium_run WHERE tenant = {tenant} AND number = {number}";
+            transaction.Add(
+                $"""
+                INSERT INTO iridium_run (tenant, deployment, program, key, status, instance, event, call_key, subject,
+                    target, call, started_at, cause)
+                SELECT tenant, deployment, program, {ProgramRun.KeyOf(key)}, 'queued', instance, event, {key}, subject,
+                    target, call, {now}, cause {failed}
+                """
+            );
+            transaction.Add(
+                $"""
+                INSERT INTO iridium_inbox (tenant, key, kind, target, state, due_at, awaits, arguments, run)
+                SELECT tenant, {key}, 'call', COALESCE(target, program), 'due', {Db.Now}, program, call, number
+                FROM iridium_run WHERE tenant = {tenant} AND program = (SELECT program {failed})
+                    AND key = {ProgramRun.KeyOf(key)} AND retry = 0
+                """
+            );
+        }
+        return [.. calls.Select(number => OutcomeOf(won.Contains(number)))];
+    }
+
+    private static JobOutcomeStatus? OutcomeOf(bool isQueued) =>
+        isQueued ? JobOutcomeStatus.Succeeded : JobOutcomeStatus.Skipped;
+
+    /// <summary>Selects the failed runs <c>r</c> of timers and sends that a redelivery starts anew.</summary>
+    private static SqlText CallsOf(RedeliveryScope scope)
+    {
+        SqlText events = $"SELECT e.number {EventQueries.Logged(scope.Tenant, new() { Id = scope.Event })}";
+        return $"""
+            FROM iridium_run r {Db.Index("iridium_run_group")}
+            WHERE r.tenant = {TenantTable.IdOf(scope.Tenant)} AND r.deployment = {scope.Deployment}
+                AND r.status = 'failed' AND r.call IS NOT NULL AND +r.number <= {scope.LastRun}
+                {SqlText.If(scope.Since is not null, $"AND r.ended_at >= {scope.Since}")}
+                {SqlText.If(scope.Subject is not null, $"AND r.subject = {scope.Subject}")}
+                {SqlText.If(scope.Event is not null, $"AND r.event IN ({events})")}
+                {SqlText.If(scope.Run is not null, $"AND r.number = {scope.Run}")}
+            """;
     }
 
     private static SqlText EventsOf(RedeliveryScope scope, long after)

@@ -19,9 +19,13 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
 
     private readonly SqlText _tenant = TenantTable.IdOf(tenant);
 
-    /// <param name="Targets">The names of the instances that are per subject, whether or not those exist.</param>
+    /// <param name="Names">The names of its instances, whether or not those exist.</param>
     /// <param name="IsComplete">False if there may be more children.</param>
-    private sealed record Found(long[] Instances, string[] Targets, bool IsComplete);
+    private sealed record Found(long[] Instances, string[] Names, bool IsComplete)
+    {
+        /// <summary>The names that are per subject.</summary>
+        public string[] Targets { get; } = Array.FindAll(Names, name => !EventNames.IsOwnName(name));
+    }
 
     /// <returns>How many events it has removed, and whether it must be called again.</returns>
     public Task<(int Events, bool HasMore)> ErasePageAsync() => database.DeleteAsync(tenant, ErasePageAsync);
@@ -113,8 +117,12 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
             Revisions.Advance(transaction, tenant);
         if (!expected.IsComplete || current.Instances.Except(expected.Instances).Any())
             return (0, true);
-        foreach (string target in current.Targets)
-            await CallRedeliveries.DeleteQueuedAsync(transaction, id, target);
+        SqlText calls = $"""
+            SELECT key FROM iridium_inbox {Db.Index("iridium_inbox_target")}
+            WHERE tenant = {id} AND target IN ({ListOf(current.Targets)}) AND kind = 'call'
+            """;
+        await EventRouter.CancelAsync(transaction, id, calls, Reason);
+        RunTable.DeleteOfNames(transaction, id, current.Names);
         if ((await FindSendersAsync(transaction, current.Targets)).Except(senders).Any())
             return (0, true);
         // A redelivery of another program's send would otherwise create the instance again, with the erased arguments.
@@ -197,7 +205,7 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
         );
         return new Found(
             [.. children.Union(instances.SelectMany(found => found.Rows))],
-            Array.FindAll(names, name => !EventNames.IsOwnName(name)),
+            names,
             children.Count < PageSize
         );
     }

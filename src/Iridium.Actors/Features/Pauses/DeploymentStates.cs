@@ -149,6 +149,8 @@ internal sealed class DeploymentStates(SqlDatabase database)
         );
         if (page.Count == 0)
         {
+            if (await ExistsAsync(transaction, pause))
+                RunTable.CloseOfNames(transaction, pause.Tenant, pause.Deployment!, WasDisabled);
             transaction.Add($"UPDATE iridium_pause SET reason = 'disabled' WHERE id = {pause.Id}");
             return false;
         }

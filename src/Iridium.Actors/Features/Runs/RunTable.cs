@@ -58,6 +58,7 @@ internal sealed record RunSelection(
 /// <remarks>
 /// A handler's run is queued with its row in the inbox. From its start on, only its program's commits write it, so it
 /// agrees with the journal. They alone write the run of a timer or a send, which can have an event but no handler.
+/// A run that a redelivery can repair belongs to its program's name; see <see cref="LeaveToName"/>.
 /// </remarks>
 internal sealed class RunTable(SqlDatabase database)
 {
@@ -134,6 +135,12 @@ internal sealed class RunTable(SqlDatabase database)
     public static void Write(SqlTransaction transaction, PendingCommit pending, TimeSpan retention)
     {
         (ProgramCommit commit, long instance) = (pending.Commit, pending.Instance);
+        if (commit is { Kind: CommitKind.Create, HadFailures: true })
+        {
+            SqlText ofName = Of(TenantTable.IdOf(commit.Program.Id.Tenant), [OwnerOf(commit.Program.Id.Name)]);
+            transaction.Add($"UPDATE {ByInstance} SET instance = {instance} WHERE {ofName}");
+            RunRepairs.MarkFailing(transaction, $"instance = {instance}");
+        }
         foreach (SqlStatement isOpen in RunRepairs.LockRetried(transaction, commit))
             transaction.Require(isOpen);
         foreach (AcceptedEvent accepted in commit.AcceptedEvents)
@@ -178,16 +185,72 @@ internal sealed class RunTable(SqlDatabase database)
         );
     }
 
+    /// <summary>Ends the runs of the redelivered sends that a commit accepts, before it deletes their rows.</summary>
+    public static void EndRedeliveredSends(SqlTransaction transaction, ProgramCommit commit, TimeSpan retention)
+    {
+        (SqlText tenant, string name) = (TenantTable.IdOf(commit.Program.Id.Tenant), commit.Program.Id.Name);
+        foreach ((string key, _) in commit.AcceptedEvents)
+        {
+            if (!key.StartsWith(InboxQueue.Calls, StringComparison.Ordinal))
+                continue;
+            transaction.Add(
+                $"""
+                UPDATE iridium_run SET status = 'succeeded', ended_at = {commit.SettledAt}, call = NULL,
+                    expires_at = CASE WHEN event IS NULL THEN {After(commit.SettledAt, retention)} END
+                WHERE tenant = {tenant} AND program <> {name} AND number = (SELECT n.run FROM iridium_inbox n
+                    WHERE n.tenant = {tenant} AND n.key = {key} AND {Db.Unindexed("n.target")} = {name} {Db.Lock})
+                """
+            );
+        }
+    }
+
+    /// <summary>Keeps the repairable runs of a replaced program for the first commit of its successor.</summary>
+    /// <remarks>That may never come. Until then, they have a negative instance, which stands for the name.</remarks>
+    public static void LeaveToName(SqlTransaction transaction, LockedProgram program) =>
+        transaction.Add(
+            $"""
+            UPDATE {ByInstance} SET instance = {OwnerOf(program.Record.Id.Name)}, holds_events = FALSE
+            WHERE {Of(Db.Hidden(program.Tenant), [program.Instance])}
+                AND {Db.Unindexed("status")} IN ('failed', 'queued') AND (handler IS NOT NULL OR call IS NOT NULL)
+            """
+        );
+
+    /// <summary>Returns the condition that runs were left to a name.</summary>
+    public static SqlText AreLeftTo(ProgramId name) =>
+        $"""
+            EXISTS (SELECT 1 FROM {ByInstance}
+                WHERE tenant = {TenantTable.IdOf(name.Tenant)} AND instance = {OwnerOf(name.Name)})
+            """;
+
+    /// <summary>Finishes the runs that were left to the names of a deployment, which will have no successors.</summary>
+    public static void CloseOfNames(SqlTransaction transaction, long tenant, string deployment, string reason)
+    {
+        SqlText runs = $"""
+            tenant = {tenant} AND instance < 0 AND instance IS NOT NULL AND {Db.Unindexed("deployment")} = {deployment}
+            """;
+        Withdraw(transaction, tenant, runs);
+        transaction.Add($"DELETE FROM {ByInstance} WHERE {runs} AND +event IS NULL");
+        transaction.Add($"UPDATE {ByInstance} SET instance = NULL, {Closed(reason, Db.Now)} WHERE {runs}");
+    }
+
+    /// <summary>Removes the runs that were left to some names.</summary>
+    public static void DeleteOfNames(SqlTransaction transaction, long tenant, string[] names)
+    {
+        SqlText runs = Of(Db.Hidden(tenant), Array.ConvertAll(names, OwnerOf));
+        Withdraw(transaction, tenant, runs);
+        transaction.Add($"DELETE FROM {ByInstance} WHERE {runs}");
+    }
+
     /// <summary>Finishes the runs of deleted programs' events, and keeps them from being purged with those.</summary>
     public static void Detach(SqlTransaction transaction, long tenant, long[] instances)
     {
-        CallRedeliveries.Withdraw(transaction, tenant, instances);
+        SqlText runs = Of(Db.Hidden(tenant), instances);
+        Withdraw(transaction, tenant, runs);
         transaction.Add(
             $"""
             UPDATE {ByInstance} SET instance = CASE WHEN event IS NULL THEN instance END,
                 {Closed(InstanceDeleted, Db.Now)}
-            WHERE tenant = {Db.Hidden(tenant)} AND instance IN {instances} AND instance IS NOT NULL
-                AND (event IS NOT NULL OR {Db.Unindexed("status")} = 'failed')
+            WHERE {runs} AND (event IS NOT NULL OR {Db.Unindexed("status")} = 'failed')
             """
         );
     }
@@ -201,12 +264,12 @@ internal sealed class RunTable(SqlDatabase database)
         DateTimeOffset now
     )
     {
-        CallRedeliveries.Withdraw(transaction, tenant, instances);
+        SqlText runs = Of(Db.Hidden(tenant), instances);
+        Withdraw(transaction, tenant, runs);
         transaction.Add(
             $"""
             UPDATE {ByInstance} SET {Closed(reason, $"{now}")}
-            WHERE tenant = {Db.Hidden(tenant)} AND instance IN {instances} AND instance IS NOT NULL
-                AND (ended_at IS NULL OR status = 'failed')
+            WHERE {runs} AND (ended_at IS NULL OR status = 'failed')
             """
         );
     }
@@ -311,7 +374,7 @@ internal sealed class RunTable(SqlDatabase database)
                 {QueuedReason.OfRun}
             FROM iridium_run r {index}
             WHERE r.tenant = {TenantTable.IdOf(tenant)} AND {number} <= {query.From ?? long.MaxValue}
-                AND (r.event IS NOT NULL
+                AND (r.event IS NOT NULL OR +r.instance < 0
                     OR (SELECT {CatalogTable.IsVisible} FROM iridium_program p WHERE p.instance = r.instance))
                 {SqlText.If(query.Program is not null, $"AND r.program = {query.Program}")}
                 {SqlText.If(query.Deployment is not null, $"AND r.deployment = {query.Deployment}")}
@@ -375,6 +438,20 @@ internal sealed class RunTable(SqlDatabase database)
     /// <param name="deployment">The deployment that the query selects; null for all of the tenant.</param>
     public static SqlText IndexOfStatuses(string? deployment) =>
         deployment is null ? Db.Index("iridium_run_status") : Db.Index("iridium_run_deployment_status");
+
+    private static long OwnerOf(string name) => DeletionLog.SubjectOf(name) | long.MinValue;
+
+    private static SqlText Of(SqlText tenant, long[] instances) =>
+        $"tenant = {tenant} AND instance IN {instances} AND instance IS NOT NULL";
+
+    /// <summary>Takes the redelivered calls among some runs out of the inbox.</summary>
+    private static void Withdraw(SqlTransaction transaction, long tenant, SqlText runs) =>
+        transaction.Add(
+            $"""
+            DELETE FROM iridium_inbox WHERE tenant = {tenant}
+                AND key IN (SELECT call_key FROM {ByInstance} WHERE {runs} AND {Db.Unindexed("status")} = 'queued')
+            """
+        );
 
     /// <summary>Returns the assignments that cancel an unfinished run, and dismiss a failed one.</summary>
     private static SqlText Closed(string reason, SqlText now) =>

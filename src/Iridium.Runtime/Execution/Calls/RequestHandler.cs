@@ -56,7 +56,10 @@ internal sealed class RequestHandler(
         Invariant.Require(runtime.IsLive, "Only a live program takes requests.");
         runtime.Journal.Advance(now);
         Request request = delivery.Request;
-        if (executor.IsNameFree && TryStartAgain(request, delivery.Stored) is { } notYet)
+        bool needsSuccessor =
+            executor.IsNameFree
+            || (request.Body is Invoke { IsOwn: true } && executor is { HasEnded: true, HasFailedToInitialize: false });
+        if (needsSuccessor && TryStartAgain(request, delivery.Stored) is { } notYet)
         {
             runtime.Respond(delivery, notYet);
             return;

@@ -191,6 +191,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         foreach (FailureOccurrence failure in commit.Failures)
             FailureInbox.Append(transaction, pending.Instance, failure);
         // Whoever cancels an event also locks its row before its run.
+        RunTable.EndRedeliveredSends(transaction, commit, options.HistoryRetention);
         if (commit.AcceptedEvents.Count > 0)
             InboxTable.Accept(transaction, commit);
         RunTable.Write(transaction, pending, options.HistoryRetention);

@@ -4,6 +4,7 @@ using Iridium.Actors.Features.Batches;
 using Iridium.Actors.Features.Deployments;
 using Iridium.Actors.Features.Events;
 using Iridium.Actors.Features.Failures;
+using Iridium.Actors.Features.Runs;
 using Iridium.Actors.Features.Secrets;
 using Iridium.Actors.Features.Tokens;
 using Iridium.Actors.Features.Webhooks;
@@ -142,6 +143,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
         if (versions.Changes + origins.Changes == 0)
             return (true, await JobTable.JoinAsync(transaction, job));
         FailureTable.HideDeployment(transaction, id, name);
+        RunTable.CloseOfNames(transaction, id, name, "Its deployment was deleted.");
         await JobTable.CancelForDeletionAsync(transaction, job);
         BatchTable.Erase(transaction, job.Description.Tenant, name);
         await JobTable.RequireRoomAsync(transaction, job, maxJobs);

@@ -2,13 +2,18 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Runs;
 
 namespace Iridium.Actors.Engine.Store;
 
 /// <summary>The deletions that a new program of some name comes after. Each is 0 if there has been none.</summary>
 /// <param name="Latest">The number of the latest one.</param>
 /// <param name="LatestExceptReplacement">The same, unless that one only made room for <c>start()</c>.</param>
-internal readonly record struct NameDeletions(long Latest, long LatestExceptReplacement);
+internal readonly record struct NameDeletions(long Latest, long LatestExceptReplacement)
+{
+    /// <summary>Whether a replaced program has left failed or queued runs, which the new one takes over.</summary>
+    public bool HaveLeftRuns { get; init; }
+}
 
 /// <summary>The programs for which a row of the <see cref="DeletionLog"/> counts.</summary>
 internal enum DeletionScope
@@ -99,7 +104,7 @@ internal static class DeletionLog
         transaction.Add(
             $"""
             SELECT MAX(number) AS of_name, MAX(CASE WHEN NOT is_replacement THEN number END) AS except_replacement,
-                {Latest} AS latest FROM (
+                {Latest} AS latest, {RunTable.AreLeftTo(id)} AS has_runs FROM (
                 SELECT number, is_replacement FROM iridium_deletion
                 WHERE tenant = {id.Tenant} AND subject IN ({SubjectOf(id.Name)}, {SubjectOf(id.Tenant)}, (
                     SELECT o.deleted_by FROM iridium_program p {Db.ByName}
@@ -110,7 +115,10 @@ internal static class DeletionLog
             """,
             row =>
                 (
-                    new NameDeletions(row.LongOrNull("of_name") ?? 0, row.LongOrNull("except_replacement") ?? 0),
+                    new NameDeletions(row.LongOrNull("of_name") ?? 0, row.LongOrNull("except_replacement") ?? 0)
+                    {
+                        HaveLeftRuns = row.Bool("has_runs"),
+                    },
                     row.Long("latest")
                 )
         );

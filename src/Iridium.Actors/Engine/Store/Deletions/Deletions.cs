@@ -227,7 +227,7 @@ internal sealed class Deletions(SqlDatabase database)
         foreach (LockedProgram program in programs)
             EndWatches(transaction, program);
         if (isReplacement)
-            programs.ForEach(program => CallRedeliveries.KeepForSuccessor(transaction, program));
+            programs.ForEach(program => RunTable.LeaveToName(transaction, program));
         foreach (long tenant in programs.Select(program => program.Tenant).Distinct())
             RunTable.Detach(transaction, tenant, instances);
 

@@ -153,7 +153,7 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
         $"""
             SELECT instance FROM iridium_program p {Db.Index("iridium_program_ended")}
             WHERE ended_at <= {cutoff} AND owner IS NULL AND wake_at IS NULL AND {PauseTable.OfProgram} IS NULL
-                AND NOT {RunRepairs.HasFailed($"p.instance")}
+                AND NOT {RunRepairs.HasFailed($"p.instance")} AND {SqlText.Raw(StoreTable.HasNoQueuedCall("p."))}
             ORDER BY ended_at LIMIT {PageSize}
             """;
 

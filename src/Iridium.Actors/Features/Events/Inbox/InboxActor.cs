@@ -109,10 +109,7 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
             Task<bool> write = change switch
             {
                 InboxChange.Complete({ Kind: InboxKind.Health } row) => store.HealthNotices.CompleteAsync(row),
-                InboxChange.Complete({ Kind: InboxKind.Call } row) end => store.RedeliveredCalls.CompleteAsync(
-                    row,
-                    end.Refusal
-                ),
+                InboxChange.Complete({ Kind: InboxKind.Call } row) end => store.RefuseCallAsync(row, end.Refusal!),
                 InboxChange.Complete(var row) => store.Inbox.CompleteAsync(row),
                 InboxChange.Postpone(var row, var postponement) => store.Inbox.PostponeAsync(row, postponement),
                 InboxChange.QueueBehind(var row, long from) => store.Inbox.QueueBehindAsync(row, from),
@@ -152,7 +149,10 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
     private async Task<IResponse> SendAsync(ProgramStore store, InboxRow row, InboxPage page)
     {
         IRequest body = InboxPolicy.RequestOf(row, page.Subscriber);
-        if (row.Sender is not null && await DenyAsync(store, row).ConfigureAwait(false) is { } denial)
+        if (
+            body is Invoke { IsFromInbox: true, IsOwn: false }
+            && await DenyAsync(store, row).ConfigureAwait(false) is { } denial
+        )
             return new Failed(FailureKind.Rejected, denial);
         if (
             body is Invoke { Event: { } mark, Function: not "" } call

@@ -97,7 +97,7 @@ internal sealed class InboxMachine(IInboxHost host)
         if ((_deliveries.GetValueOrDefault(queue) ?? TryAdd(queue)) is not { } delivery)
             return false;
         delivery.IsNudged = true;
-        if (found is not null)
+        if (found is not null && queue.Notice is null)
             delivery.FoundAt = Math.Min(found.Position, delivery.FoundAt ?? long.MaxValue);
         OnPaused(queue);
         StartNext(queue.Target.Tenant);
@@ -266,7 +266,9 @@ internal sealed class InboxMachine(IInboxHost host)
         delivery.ChosenEvent = null;
         delivery.Attempts = 0;
         delivery.Index++;
-        if (row.Kind != InboxKind.Event)
+        delivery.IsNudged |= row.Kind == InboxKind.Call && refusal is not null;
+        // The commit that accepts an event or a call has deleted its row.
+        if (row.Kind is not (InboxKind.Event or InboxKind.Call) || refusal is not null)
             host.Write(delivery.Queue, new InboxChange.Complete(row) { Refusal = refusal });
         else if (delivery.Index < delivery.Page!.Rows.Count)
             SendNext(delivery);

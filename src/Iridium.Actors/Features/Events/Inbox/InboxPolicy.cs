@@ -26,7 +26,8 @@ internal static class InboxPolicy
             InboxKind.Call => Call.Parser.ParseFrom(row.Payload).ToSend() with
             {
                 IdempotencyKey = row.Key,
-                IsFromInbox = row.Sender == row.Target.Name,
+                IsFromInbox = true,
+                IsOwn = row.Sender == row.Target.Name,
             },
             InboxKind.Result => new CheckCall(row.Call),
             InboxKind.Dismissal => new FailuresClosed(),

@@ -5,7 +5,7 @@ namespace Iridium.Actors.Features.Events;
 /// <summary>What a row of the inbox takes to its program.</summary>
 internal enum InboxKind
 {
-    /// <summary>An event for one handler. All other kinds are notices, which have no order.</summary>
+    /// <summary>An event for one handler. All other kinds are notices, which pass events.</summary>
     Event,
 
     /// <summary>The call that <c>watch()</c> makes when another program ends.</summary>
@@ -26,7 +26,7 @@ internal enum InboxKind
     /// <summary>A health event for the application's handler; see <see cref="HealthNotices"/>.</summary>
     Health,
 
-    /// <summary>A failed timer or send that starts anew; see <see cref="CallRedeliveries"/>.</summary>
+    /// <summary>A failed timer or send that starts anew. Like an event, it has an order and a queued run.</summary>
     Call,
 }
 
@@ -51,9 +51,13 @@ internal enum InboxState
     Delivered,
 }
 
-/// <summary>What is delivered one row at a time: the events of an instance, or a single notice.</summary>
-/// <param name="Notice">The key of the notice; null for the events.</param>
-internal readonly record struct InboxQueue(ProgramId Target, string? Notice = null);
+/// <summary>What is delivered one row at a time: the events or calls of an instance, or a notice.</summary>
+/// <param name="Notice">The key of the notice, or <see cref="Calls"/>; null for the events.</param>
+internal readonly record struct InboxQueue(ProgramId Target, string? Notice = null)
+{
+    /// <summary>What the key of each <see cref="InboxKind.Call"/> starts with.</summary>
+    public const string Calls = "again-";
+}
 
 /// <summary>The rows that one scan reads. A backlog in one range delays no other.</summary>
 /// <param name="Deployment">Null for the tenant's notices.</param>

@@ -312,10 +312,9 @@ internal sealed class InboxTable(SqlDatabase database)
     private static DueRow ReadDue(SqlRow row, string tenant)
     {
         long? position = row.LongOrNull("position");
-        var queue = new InboxQueue(
-            new ProgramId(tenant, row.Text("target")),
-            position is null ? row.Text("key") : null
-        );
+        string key = row.Text("key");
+        string notice = key.StartsWith(InboxQueue.Calls, StringComparison.Ordinal) ? InboxQueue.Calls : key;
+        var queue = new InboxQueue(new ProgramId(tenant, row.Text("target")), position is null ? notice : null);
         return new DueRow(queue, position ?? 0, row.Time("due_at"), row.Long("number"));
     }
 
@@ -350,11 +349,17 @@ internal sealed class InboxTable(SqlDatabase database)
         SqlText tenant = TenantTable.IdOf(target.Tenant);
         // If a limit is a parameter, SQLite compiles the statement at each run (benchmark `events`).
         int limit = reading.IsLarge ? 1 : PageRows;
-        SqlText first = SqlText.If(
-            notice is null,
-            $"{EventsOf(tenant, target.Name, reading.From)} LIMIT {limit:literal}",
-            $"FROM iridium_inbox n WHERE n.tenant = {tenant} AND n.key = {notice}"
-        );
+        SqlText first = notice switch
+        {
+            null => (SqlText)$"{EventsOf(tenant, target.Name, reading.From)} LIMIT {limit:literal}",
+            InboxQueue.Calls => (SqlText)
+                $"""
+                    FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
+                    WHERE n.tenant = {tenant} AND n.target = {target.Name} AND n.kind = 'call'
+                    ORDER BY n.position, n.number LIMIT {limit:literal}
+                    """,
+            _ => (SqlText)$"FROM iridium_inbox n WHERE n.tenant = {tenant} AND n.key = {notice}",
+        };
         int maxBytes = reading.IsLarge ? int.MaxValue : MaxSmallBytes;
         SqlText followsOther = $"""
             (SELECT 1 FROM iridium_inbox o {Db.Index("iridium_inbox_subject")}
