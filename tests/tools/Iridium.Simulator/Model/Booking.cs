@@ -72,6 +72,9 @@ internal sealed record Booking(string Id, Form Form, Chore[] Chores)
             yield return $"Only a run that has failed or was cancelled has a successor, but {Id} has started again";
         if (draws["requests"].Except(draws[$"{Chore.Limited}"]).Any() && !IsRestored)
             yield return $"A request that waits for a rate limit is made, but that of {Id} never was";
+        // A restore excuses repeated steps, but not those of a run that had ended.
+        if (handlers.Max(run => (TimeSpan?)run[^1].At) is { } end && effects.Any(one => IsLate(one, end)))
+            yield return $"A handler has no effect after its last run has ended, but that of {Id} has";
 
         double[] returned = [.. draws["returns"].Distinct()];
         int succeeded = Count(RunStatus.Succeeded);
@@ -95,6 +98,9 @@ internal sealed record Booking(string Id, Form Form, Chore[] Chores)
                     .Count()
             );
     }
+
+    private static bool IsLate(Effect effect, TimeSpan end) =>
+        effect.What == "returns" && effect.RequestedBy > end + TimeSpan.FromSeconds(1);
 
     private static bool Mentions(RunVersion[] run, string text) =>
         run.Any(one => one.Input.Contains(text, StringComparison.Ordinal));

@@ -75,7 +75,7 @@ internal sealed class Studio(Simulation world, Clients clients, string name) : O
         // A studio that does only a few things, with what endangers them, does them often enough to meet their races.
         (Chore[] Chores, Func<Task> Habit)[] themes =
         [
-            ([Chore.Limited, Chore.End], PublishAsync),
+            ([Chore.Limited, Chore.End], CrowdAsync),
             ([Chore.Call, Chore.Send], DisableAsync),
             ([Chore.TimerToOther], DisableAsync),
             ([Chore.Fail], RepairAsync),
@@ -108,12 +108,6 @@ internal sealed class Studio(Simulation world, Clients clients, string name) : O
             for (TimeSpan end = Now + World.Patience; FindProblems() is [_, ..] problems; await World.DelayAsync(1, 2))
             {
                 World.Log.Check(Now < end, Name, $"{string.Join(". ", problems.Take(3))}.");
-                // The timer of an instance that has ended itself has nowhere to run.
-                foreach (
-                    RunVersion run in ReadRuns(RunStatus.Failed)
-                        .Where(run => run.Outcome.Contains($"'{run.Program}' has completed"))
-                )
-                    await DismissAsync(run);
                 foreach (RunVersion run in ReadRuns(RunStatus.Failed).DistinctBy(DeploymentOf))
                     await RedeliverAsync(run);
             }
@@ -149,12 +143,20 @@ internal sealed class Studio(Simulation world, Clients clients, string name) : O
     }
 
     /// <summary>Publishes up to three events in a row. Each form of handler has one subject.</summary>
-    private async Task PublishAsync()
+    private Task PublishAsync() =>
+        PublishAsync(
+            Random.Pick(Enum.GetValues<Form>()),
+            [.. Enumerable.Range(0, Random.Next(1, 4)).Select(_ => Random.GetItems(_chores, Random.Next(1, 4)))]
+        );
+
+    /// <summary>Ends an instance whose requests must wait longer than its cancelled tasks get to clean up.</summary>
+    private Task CrowdAsync() =>
+        PublishAsync(Form.PerSubject, [.. Enumerable.Repeat<Chore[]>([Chore.Limited], 8), [Chore.End]]);
+
+    private async Task PublishAsync(Form form, Chore[][] events)
     {
-        Form form = Random.Pick(Enum.GetValues<Form>());
-        for (int left = Random.Next(1, 4); left > 0 && _bookings.Count < MaxBookings; left--)
+        foreach (Chore[] chores in events.TakeWhile(_ => _bookings.Count < MaxBookings))
         {
-            Chore[] chores = Random.GetItems(_chores, Random.Next(1, 4));
             // After end(me()), a handler that waits would be cancelled by itself, again after each redelivery.
             var booking = new Booking(
                 World.Items.Next(),
@@ -207,9 +209,16 @@ internal sealed class Studio(Simulation world, Clients clients, string name) : O
         }
     }
 
-    /// <remarks>A corrected request can be rejected, because its refusal may have followed a recovery.</remarks>
-    private Task RetryAsync(RunVersion failed) =>
-        TryAsync($"retries {failed}", node => HandleOf(node, failed.Program).RetryAsync());
+    /// <remarks>A request that was refused after a recovery may have been sent before it.</remarks>
+    private async Task RetryAsync(RunVersion failed)
+    {
+        Exception? refusal = await TryAsync($"retries {failed}", node => HandleOf(node, failed.Program).RetryAsync());
+        if (
+            refusal is RetryRejectedException { Reason: RetryRejection.ArgumentsChanged }
+            && !World.Runs.WasRecoveredInFailedRun(new ProgramId(Name, failed.Program))
+        )
+            World.Log.Fail(Name, $"A request that was never sent can change, but: {refusal.Message}");
+    }
 
     private Task DismissAsync(RunVersion failed) =>
         TryAsync($"dismisses {failed}", node => HandleOf(node, failed.Program).DismissFailuresAsync());

@@ -1,4 +1,5 @@
 using Iridium.Runtime.Execution;
+using Iridium.Runtime.Workers;
 
 namespace Iridium.Simulator.World;
 
@@ -32,7 +33,27 @@ internal sealed record RunVersion(long Number, string Tenant, string Program, st
 /// <summary>All effects, and every status that each run has had, also if its row has since been removed.</summary>
 internal sealed class RunHistory(Simulation world)
 {
+    private readonly List<(ProgramId Program, TimeSpan At)> _openings = [];
+
     public List<Effect> Effects { get; } = [];
+
+    public void Note(WorkerRequest request)
+    {
+        if (request is Step { Opening.Id: var program })
+            _openings.Add((program, world.Timeline.Now));
+    }
+
+    /// <summary>Returns whether a worker has loaded a program between the start of a run and its failure.</summary>
+    public bool WasRecoveredInFailedRun(ProgramId program) =>
+        Read(program.Tenant)
+            .Where(run => run[0].Program == program.Name)
+            .Any(run =>
+                _openings.Exists(opening =>
+                    opening.Program == program
+                    && run.Any(one => one.Status != RunStatus.Queued && one.At <= opening.At)
+                    && run.Any(one => one.Status == RunStatus.Failed && one.At >= opening.At)
+                )
+            );
 
     public void Add(SimulatedNode node, Effect effect) =>
         Effects.Add(effect with { RequestedBy = world.Store.LatestCommit(node, effect.Program) });

@@ -65,6 +65,7 @@ internal sealed class SimulatedNode : ILogger
         {
             var worker = new SimulatedWorker(start.Worker, Process, world.Timeline, world.Random);
             worker.Receiving += request => KillIfDoomed(worker, request);
+            worker.Receiving += world.Runs.Note;
             Workers.Add(worker);
             worker.Start();
         });
