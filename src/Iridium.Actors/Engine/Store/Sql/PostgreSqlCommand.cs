@@ -7,12 +7,12 @@ namespace Iridium.Actors.Engine.Store.Sql;
 /// </remarks>
 internal sealed class PostgreSqlCommand(SqlStatement first, HashSet<SqlStatement> required)
 {
+    private const string Unmet = "Iridium has fenced a write in part ";
+
     /// <summary>Each combination is a statement to prepare, so their length is bounded.</summary>
     private static readonly string[] Names = ["a", "b", "c", "d", "e", "f", "g", "h", "i"];
 
     public List<SqlStatement> Statements { get; } = [first];
-
-    public SqlStatement? FirstRequired => Statements.Find(required.Contains);
 
     /// <summary>Whether it returns one row of counts in place of its statements' own results.</summary>
     public bool IsCounted => Statements.Count > 1 || required.Contains(first);
@@ -32,7 +32,7 @@ internal sealed class PostgreSqlCommand(SqlStatement first, HashSet<SqlStatement
         bool fits =
             first.IsIndependent
             && next.IsIndependent
-            && next.Subject == first.Subject
+            && (Statements[^1].IsPreamble || next.Subject == Statements[^1].Subject)
             && Statements.Count < Names.Length
             && !Statements.Exists(earlier => earlier.Sql.Template == next.Sql.Template);
         if (fits)
@@ -40,10 +40,12 @@ internal sealed class PostgreSqlCommand(SqlStatement first, HashSet<SqlStatement
         return fits;
     }
 
+    /// <summary>Returns the required statement that an error of the server names; null if it names none.</summary>
+    public SqlStatement? FindUnmet(string error) =>
+        Statements.Where((_, index) => error.Contains(Unmet + Names[index], StringComparison.Ordinal)).FirstOrDefault();
+
     private SqlTemplate Count()
     {
-        // SQL has no statement that raises an error, but this cast fails with a text that explains it in the log.
-        const string ExactlyOne = "CAST(CASE COUNT(*) WHEN 1 THEN '1' ELSE 'Iridium has fenced a write' END AS BIGINT)";
         SqlTemplate parts = SqlTemplate.Empty.Then("WITH ");
         SqlTemplate counts = SqlTemplate.Empty.Then(" SELECT ");
         for (int index = 0; index < Statements.Count; index++)
@@ -53,7 +55,13 @@ internal sealed class PostgreSqlCommand(SqlStatement first, HashSet<SqlStatement
             parts = parts.Then(separator).Then(Names[index]).Then(" AS (").Then(part);
             parts = parts.Then(part.IsSelect ? ")" : " RETURNING 1)");
             counts = counts.Then(separator).Then("(SELECT ");
-            counts = counts.Then(required.Contains(Statements[index]) ? ExactlyOne : "COUNT(*)");
+            // SQL has no statement that raises an error, but this cast fails with a text that explains it in the log.
+            counts = required.Contains(Statements[index])
+                ? counts
+                    .Then($"CAST(CASE COUNT(*) WHEN 1 THEN '1' ELSE '{Unmet}")
+                    .Then(Names[index])
+                    .Then("' END AS BIGINT)")
+                : counts.Then("COUNT(*)");
             counts = counts.Then(" FROM ").Then(Names[index]).Then(")");
         }
         return parts.Then(counts);

@@ -4,7 +4,8 @@ using Npgsql;
 namespace Iridium.Actors.Engine.Store.Sql;
 
 /// <summary>
-/// A PostgreSQL database. It keeps no state in a session, so it works through PgBouncer in transaction mode.
+/// A PostgreSQL database. Behind a pooler it keeps no state in a session, so it works through PgBouncer in transaction
+/// mode.
 /// </summary>
 internal sealed class PostgreSqlDatabase : SqlDatabase
 {
@@ -21,6 +22,7 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
     private readonly PostgreSqlMonitor _monitor;
     private volatile PostgreSqlPool _pool;
     private volatile bool _isDisposed;
+    private volatile bool _hasSettings;
     private long _vacuumedAt = NodeEnvironment.Default.Milliseconds;
 
     /// <param name="configure">The application's changes to every data source.</param>
@@ -72,7 +74,8 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
         RunAsync(body, isWrite, isForLease: true);
 
     /// <summary>
-    /// Turns on prepared statements, unless a pooler is in between: it reports a process id of its own.
+    /// Turns on prepared statements and the settings of sessions, unless a pooler is in between: it reports a process
+    /// id of its own.
     /// </summary>
     protected internal override async Task ConfigureAsync()
     {
@@ -94,6 +97,11 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
         }
         _settings.MaxAutoPrepare = 256;
         _settings.AutoPrepareMinUsages = 2;
+        _settings.SearchPath = _searchPath;
+        // As Npgsql does, this takes PGOPTIONS only if the connection string has no options.
+        string? own = _settings.Options ?? System.Environment.GetEnvironmentVariable("PGOPTIONS");
+        _settings.Options = $"{own} {PostgreSqlTransaction.SessionSettings}";
+        _hasSettings = true;
         ReplacePool(_pool);
     }
 
@@ -171,13 +179,19 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
                 ReplacePool(pool);
                 continue;
             }
-            var transaction = new PostgreSqlTransaction(connection, _monitor, isWrite, _searchPath, timeout)
+            var transaction = new PostgreSqlTransaction(
+                connection,
+                _monitor,
+                isWrite,
+                _searchPath,
+                pool.HasSettings,
+                timeout
+            )
             {
                 RenewDeadline = () => deadline.CancelAfter(Timeout),
             };
             try
             {
-                transaction.Begin();
                 T result = await body(transaction).ConfigureAwait(false);
                 await transaction.CommitAsync().ConfigureAwait(false);
                 return result;
@@ -222,7 +236,11 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
     private void LogRepetition(string cause, Exception error) =>
         Logger.LogDebug("Repeating a transaction on {Store} that {Cause}: {Reason}", Location, cause, error.Message);
 
-    private PostgreSqlPool CreatePool() => new(CreateSource(_settings), _settings.MaxPoolSize, Logger);
+    private PostgreSqlPool CreatePool()
+    {
+        bool hasSettings = _hasSettings;
+        return new(CreateSource(_settings), _settings.MaxPoolSize, Logger) { HasSettings = hasSettings };
+    }
 
     /// <param name="settings">They include the application's changes, and replace what it sets again.</param>
     private NpgsqlDataSource CreateSource(NpgsqlConnectionStringBuilder settings)

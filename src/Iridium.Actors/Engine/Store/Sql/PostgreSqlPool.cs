@@ -38,6 +38,9 @@ internal sealed class PostgreSqlPool(NpgsqlDataSource source, int size, ILogger 
     private long _refusedAt;
     private bool _isDisposed;
 
+    /// <summary>Whether its connections have the <see cref="PostgreSqlTransaction.SessionSettings"/>.</summary>
+    public bool HasSettings { get; init; }
+
     /// <summary>Whether it is old enough to be replaced for its password, whose provider is then asked again.</summary>
     public bool MayAskAgain => NodeEnvironment.Default.Milliseconds - _createdAt >= PasswordInterval.TotalMilliseconds;
 

@@ -5,23 +5,27 @@ namespace Iridium.Actors.Engine.Store.Sql;
 
 /// <summary>Collects statements and sends them as one batch, including <c>BEGIN</c> and <c>COMMIT</c>.</summary>
 /// <param name="connection">An open connection, which <see cref="Close"/> gives back.</param>
+/// <param name="hasSettings">Whether the connection has the <see cref="SessionSettings"/>.</param>
 /// <param name="timeout">Ends the wait for a reply.</param>
 internal sealed class PostgreSqlTransaction(
     NpgsqlConnection connection,
     PostgreSqlMonitor monitor,
     bool isWrite,
     string? searchPath,
+    bool hasSettings,
     CancellationToken timeout
 ) : SqlTransaction
 {
     /// <summary>The first half of the key of each transaction's marker; see <see cref="PostgreSqlMonitor"/>.</summary>
     public const int MarkerSpace = LockSpace - 1;
 
+    /// <summary>The options of a connection with which a transaction that keeps its plans needs no settings.</summary>
+    public const string SessionSettings =
+        "-c plan_cache_mode=force_generic_plan -c idle_in_transaction_session_timeout=5000 "
+        + "-c lock_timeout=1s -c enable_seqscan=off -c jit=off";
+
     // "Irid" in ASCII: the first half of the key of the lock on a schema.
     private const int LockSpace = 0x49726964;
-
-    /// <summary>The index of the statement that follows <c>BEGIN</c>.</summary>
-    private const int SettingsStatement = 1;
 
     /// <summary>A connection plans its statements again after this many of them.</summary>
     /// <remarks>
@@ -54,6 +58,7 @@ internal sealed class PostgreSqlTransaction(
 
     private readonly CancellationTokenSource _abandoned = new();
     private readonly int _marker = Random.Shared.Next();
+    private readonly List<SqlStatement> _added = [];
     private readonly List<PostgreSqlCommand> _pending = [];
     private readonly HashSet<SqlStatement> _required = [];
     private Task _roundTrip = Task.CompletedTask;
@@ -67,13 +72,6 @@ internal sealed class PostgreSqlTransaction(
     private bool _keepsPlans;
 
     public override bool CanChainWrites => true;
-
-    /// <summary>Adds the first statements. It must precede all other calls.</summary>
-    public void Begin()
-    {
-        Add($"BEGIN ISOLATION LEVEL {SqlText.Raw(isWrite ? "READ COMMITTED" : "REPEATABLE READ READ ONLY")}");
-        Enqueue(LocalSettings());
-    }
 
     /// <summary>Returns whether a transaction was rolled back because of another one's locks.</summary>
     public static bool IsBlocked(PostgresException error) =>
@@ -108,17 +106,9 @@ internal sealed class PostgreSqlTransaction(
 
     public override void Require(SqlStatement statement) => _required.Add(statement);
 
-    public override void AvoidWaiting()
-    {
-        _avoidsWaiting = true;
-        RenewSettings();
-    }
+    public override void AvoidWaiting() => _avoidsWaiting = true;
 
-    public override void KeepPlans()
-    {
-        _keepsPlans = true;
-        RenewSettings();
-    }
+    public override void KeepPlans() => _keepsPlans = true;
 
     public ValueTask CommitAsync()
     {
@@ -136,8 +126,16 @@ internal sealed class PostgreSqlTransaction(
 
     public override async ValueTask FlushAsync()
     {
-        if (_pending.Count == 0)
+        if (!_hasReply)
+            _added.InsertRange(0, [Begin(), LocalSettings()]);
+        if (_added.Count == 0)
             return;
+        foreach (SqlStatement statement in _added)
+        {
+            if (_pending is not [.., var last] || !last.TryAdd(statement))
+                _pending.Add(new PostgreSqlCommand(statement, _required));
+        }
+        _added.Clear();
         _roundTrip = ExecuteAsync();
         await WaitForReplyAsync(TimeSpan.FromMilliseconds(_sentBytes / MinBytesPerMillisecond)).ConfigureAwait(false);
         await _roundTrip.ConfigureAwait(false);
@@ -156,30 +154,33 @@ internal sealed class PostgreSqlTransaction(
     protected override void Enqueue(SqlStatement statement)
     {
         _statements++;
-        if (_pending is not [.., var last] || !last.TryAdd(statement))
-            _pending.Add(new PostgreSqlCommand(statement, _required));
+        _added.Add(statement);
     }
 
-    private void RenewSettings()
+    private SqlStatement Begin() =>
+        new($"BEGIN ISOLATION LEVEL {SqlText.Raw(isWrite ? "READ COMMITTED" : "REPEATABLE READ READ ONLY")}");
+
+    private SqlQuery<bool> LocalSettings()
     {
-        if (!_hasReply)
-            _pending[SettingsStatement] = new(LocalSettings(), _required);
-    }
-
-    // A node that freezes within a transaction must not keep its locks. Every query has an index, and a plan that was
-    // cached while a table was small must not scan it later.
-    private SqlQuery<bool> LocalSettings() =>
-        new(
+        SqlText select = $"""
+            SELECT set_config('lock_timeout', {(_avoidsWaiting ? "100ms" : "1s")}, true),
+                pg_advisory_xact_lock_shared({MarkerSpace:literal}, CAST({_marker} AS INTEGER))
+            """;
+        // These two apply at once, so they can share a statement. The others must precede its planning.
+        if (hasSettings && _keepsPlans)
+            return new(select, _ => true) { IsIndependent = true, IsPreamble = true };
+        // A node that freezes within a transaction must not keep its locks. Every query has an index, and a plan that
+        // was cached while a table was small must not scan it later.
+        return new(
             $"""
-            SELECT set_config('search_path', COALESCE({searchPath}, current_setting('search_path')), true),
-                set_config('lock_timeout', {(_avoidsWaiting ? "100ms" : "1s")}, true),
+            {select}, set_config('search_path', COALESCE({searchPath}, current_setting('search_path')), true),
                 set_config('plan_cache_mode', {(_keepsPlans ? "force_generic_plan" : "auto")}, true),
                 set_config('idle_in_transaction_session_timeout', '5000', true),
-                set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true),
-                pg_advisory_xact_lock_shared({MarkerSpace:literal}, CAST({_marker} AS INTEGER))
+                set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true)
             """,
             _ => true
         );
+    }
 
     private static SqlText LockOf(int key) => $"SELECT pg_advisory_xact_lock({StoreSpace}, CAST({key} AS INTEGER))";
 
@@ -282,8 +283,10 @@ internal sealed class PostgreSqlTransaction(
             ? _pending.ElementAtOrDefault(batch.BatchCommands.IndexOf(command))
             : null;
         if (_avoidsWaiting && IsBlocked(error))
-            return new SqlConflictException(failed?.Statements[0], isBlocked: true);
-        return error.SqlState == PostgresErrorCodes.InvalidTextRepresentation && failed?.FirstRequired is { } unmet
+            return new SqlConflictException(failed?.Statements[^1], isBlocked: true);
+        return
+            error.SqlState == PostgresErrorCodes.InvalidTextRepresentation
+            && failed?.FindUnmet(error.MessageText) is { } unmet
             ? new SqlConflictException(unmet, isBlocked: false)
             : null;
     }

@@ -90,8 +90,12 @@ internal sealed class ReceiptChain
         /// <summary>Adds the receipt to a transaction, which then fails if the store has gone back.</summary>
         public void Write(SqlTransaction transaction)
         {
+            if (Obsolete is var (first, last))
+                transaction.Add($"DELETE FROM iridium_receipt WHERE id BETWEEN {first} AND {last}");
+            if (IsFirst)
+                transaction.Add($"DELETE FROM iridium_receipt WHERE written_at < {Db.NowPlus(-Retention)}");
             transaction.Subject = this;
-            SqlStatement insert = transaction.Add(
+            SqlStatement insert = transaction.AddPreamble(
                 $"""
                 INSERT INTO iridium_receipt (id, written_at) SELECT {Id}, {Db.Now} FROM iridium_store
                 WHERE generation = {Generation} AND (SELECT COUNT(*) FROM iridium_receipt
@@ -100,10 +104,6 @@ internal sealed class ReceiptChain
             );
             transaction.Subject = null;
             transaction.Require(insert);
-            if (Obsolete is var (first, last))
-                transaction.Add($"DELETE FROM iridium_receipt WHERE id BETWEEN {first} AND {last}");
-            if (IsFirst)
-                transaction.Add($"DELETE FROM iridium_receipt WHERE written_at < {Db.NowPlus(-Retention)}");
         }
     }
 }

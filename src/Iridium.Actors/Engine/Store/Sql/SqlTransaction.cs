@@ -35,7 +35,16 @@ internal abstract class SqlTransaction
     /// So it must not read or change a row that one of those changes, or that it could see only after they have waited
     /// for a lock.
     /// </remarks>
-    public SqlStatement AddIndependent(SqlText sql) => Submit(new SqlStatement(sql) { IsIndependent = true });
+    public SqlStatement AddIndependent(SqlText sql) =>
+        Submit(
+            sql.Template.IsSelect
+                ? new SqlQuery<bool>(sql, _ => true) { IsIndependent = true }
+                : new SqlStatement(sql) { IsIndependent = true }
+        );
+
+    /// <summary>Adds an independent statement that those of any subject can join, because none uses its rows.</summary>
+    public SqlStatement AddPreamble(SqlText sql) =>
+        Submit(new SqlStatement(sql) { IsIndependent = true, IsPreamble = true });
 
     /// <summary>Adds a query.</summary>
     public SqlQuery<T> Add<T>(SqlText sql, Func<SqlRow, T> map) => Submit(new SqlQuery<T>(sql, map));
@@ -148,6 +157,9 @@ internal class SqlStatement(SqlText sql)
 
     /// <inheritdoc cref="SqlTransaction.AddIndependent"/>
     public bool IsIndependent { get; init; }
+
+    /// <inheritdoc cref="SqlTransaction.AddPreamble"/>
+    public bool IsPreamble { get; init; }
 
     /// <inheritdoc cref="SqlTransaction.Subject"/>
     public object? Subject { get; set; }
