@@ -194,6 +194,7 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
             IReadOnlyList<OutputChunk> page;
             try
             {
+                await store.ShortRuns.PromoteAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false);
                 page = await store
                     .Output.ReadAsync(id.Tenant, instance, offset, StorePage)
                     .WaitAsync(cancellationToken)

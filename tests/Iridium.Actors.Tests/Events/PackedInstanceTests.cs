@@ -209,6 +209,7 @@ public sealed class PackedInstanceTests : EventTest
         await DeployAsync("app", "@on('go')\ndef go(event): wait()");
         await PublishAsync("go");
         await RunsAsync(RunStatus.Running, 1);
+        await Store.ShortRuns.PromoteAsync(Client.Tenant, "app");
         Database.Execute(
             """
             INSERT INTO iridium_pending (tenant, instance, number, id, kind)

@@ -116,7 +116,7 @@ internal sealed class MembershipChecks(Simulation world)
             || !AreFaultsSurvivable
             || _delays.Count > pastDelays
             || others.Any(node => node.Process.HasEnded || node.IsStopping);
-        long owned = world.Store.Read("SELECT COUNT(*) FROM iridium_program WHERE owner = $1", lost.Id);
+        long owned = world.Store.CountOwned(lost);
         world.Log.Check(
             isExcused || owned == 0,
             null,

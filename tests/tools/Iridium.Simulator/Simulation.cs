@@ -226,7 +226,7 @@ internal sealed class Simulation : IDisposable
     {
         foreach (SimulatedNode node in Nodes.ToArray())
             await UntilAsync($"{node} runs as many programs as it owns", () =>
-                node.ActivePrograms == Store.Read("SELECT COUNT(*) FROM iridium_program WHERE owner = $1", node.Id)
+                node.ActivePrograms == Store.CountOwned(node)
             );
     }
 

@@ -97,6 +97,9 @@ internal sealed class ProgramPlacer(
         // The name is as new as its event. If another node has delivered that first, the creation is fenced.
         if (isOfOneEvent && request is { Attempt: 1, Creation: not null, Body: Invoke { Event.IsFirstAttempt: true } })
             return await CreateAsync(request, tenant, deletions: default).ConfigureAwait(false);
+        // A copy of the event need not find a short run, because the store fences its creation.
+        if (request.Body is not Invoke { Event: not null })
+            await store.ShortRuns.PromoteAsync(request.Program).ConfigureAwait(false);
         for (int decisions = 0; decisions < MaxDecisions; decisions++)
         {
             (ProgramRecord? record, NameDeletions deletions) = await store

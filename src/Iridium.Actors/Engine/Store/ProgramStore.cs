@@ -61,6 +61,8 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
 
     public PackedInstanceTable PackedInstances { get; } = new(database);
 
+    public ShortRunTable ShortRuns { get; } = new(database);
+
     public InboxTable Inbox { get; } = new(database);
 
     public Notices Notices { get; } = new(database);
@@ -148,8 +150,14 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
     public Task<CommitOutcome> CommitAsync(ProgramCommit commit) =>
         commit.Kind == CommitKind.Create ? CreateAsync(commit) : Writer.CommitAsync(commit);
 
-    public Task<ProgramRecord?> FindProgramAsync(ProgramId id) =>
-        database.FindAsync(id.Tenant, CatalogTable.ByName(id), row => CatalogTable.Read(row, id.Tenant));
+    /// <remarks>It promotes a short run, so the caller finds all rows of the program.</remarks>
+    public async Task<ProgramRecord?> FindProgramAsync(ProgramId id)
+    {
+        await ShortRuns.PromoteAsync(id).ConfigureAwait(false);
+        return await database
+            .FindAsync(id.Tenant, CatalogTable.ByName(id), row => CatalogTable.Read(row, id.Tenant))
+            .ConfigureAwait(false);
+    }
 
     /// <summary>Also finds an instance that is <see cref="ProgramRecord.Packed"/>, for those who only read.</summary>
     public async Task<ProgramRecord?> FindWithPackedAsync(ProgramId id) =>

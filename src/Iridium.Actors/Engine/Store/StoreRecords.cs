@@ -321,8 +321,14 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
     /// <summary>The fuel to add to the tenant's usage.</summary>
     public long UsedFuel { get; init; }
 
-    /// <summary>Not null if the program leaves the catalog. It includes the entry, the output and the runs.</summary>
+    /// <summary>Not null if the row of its run can hold the program. It includes the entry and the output.</summary>
     public Packing? Packing { get; init; }
+
+    /// <summary>Whether the previous commit <see cref="WasShort"/>, so that the program may lack its rows.</summary>
+    public bool FollowsShort { get; init; }
+
+    /// <summary>Whether it has written only the row of a short run. The store sets it with the commit.</summary>
+    public bool WasShort { get; set; }
 
     /// <summary>Whether the end of its program has made a notice due. The store sets it with the commit.</summary>
     public bool HasWokenNotices { get; set; }

@@ -86,6 +86,7 @@ internal sealed class Exporter(
     {
         _move = await store.Pauses.BeginMoveAsync(tenant).ConfigureAwait(false);
         await announce([]).ConfigureAwait(false);
+        await store.ShortRuns.PromoteAsync(tenant, deployment: null).ConfigureAwait(false);
         await foreach (ProgramRecord[] page in ListAsync().Chunk(Page).ConfigureAwait(false))
         {
             List<ProgramRecord> active = await store.Pauses.FenceAsync(tenant, page, now).ConfigureAwait(false);
@@ -145,6 +146,7 @@ internal sealed class Exporter(
         await WriteLogAsync(log.ReadEventsAsync()).ConfigureAwait(false);
         if (!options.Move)
             await WriteLogAsync(log.ReadDeliveriesAsync()).ConfigureAwait(false);
+        await store.ShortRuns.PromoteAsync(tenant, deployment: null).ConfigureAwait(false);
         await foreach (ProgramRecord[] page in ListAsync().Chunk(Page).ConfigureAwait(false))
         {
             long[] instances = [.. page.Select(program => program.Instance)];

@@ -168,6 +168,7 @@ internal sealed class BatchStarter(string tenant, ClientContext context, Cancell
             {
                 Limit = "MaxBatchArgumentBytes",
             };
+        await store.ShortRuns.PromoteAsync(tenant, query.Deployment).WaitAsync(cancellationToken).ConfigureAwait(false);
         List<long> instances = [];
         foreach (string name in batch.Programs?.Distinct() ?? [])
         {

@@ -1,5 +1,6 @@
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Events;
 using Iridium.Actors.Features.Pauses;
 
 namespace Iridium.Actors.Features.Deployments;
@@ -89,6 +90,7 @@ internal sealed class VersionPruning(SqlDatabase database, DateTimeOffset now, T
                 CASE WHEN EXISTS (SELECT 1 {Origins}) THEN 1 ELSE 0 END AS was_used,
                 CASE WHEN {PauseTable.OfVersion} IS NOT NULL OR EXISTS (SELECT 1 {Origins}
                         AND EXISTS (SELECT 1 FROM iridium_program p WHERE p.origin = o.id))
+                        OR EXISTS (SELECT 1 {Origins} AND o.id IN (SELECT s.short_origin {ShortRunTable.All}))
                     THEN 1 ELSE 0 END AS is_in_use
             FROM iridium_deployment d WHERE {isVersion} AND check_at IS NOT NULL
             """

@@ -6,8 +6,8 @@ using Iridium.Runtime.Runs;
 namespace Iridium.Actors.Features.Events;
 
 /// <summary>
-/// Follows the commits of an event's own instance from its creation, and decides whether its last one packs it; see
-/// <see cref="PackedInstanceTable"/>.
+/// Follows the commits of an event's own instance from its creation, and decides which of them the row of its run can
+/// hold: those of a short run (<see cref="ShortRunTable"/>), and the last one (<see cref="PackedInstanceTable"/>).
 /// </summary>
 /// <remarks>
 /// An instance is packed only if it has no rows but its journal, its output, and one run with its result, and if no row
@@ -20,11 +20,13 @@ internal sealed class InstancePacker(ProgramRecord record)
 
     private AcceptedEvent? _event;
     private ProgramRun? _run;
-    private bool _hasResult;
-    private bool _hasOutput;
+    private ProgramCommit? _previous;
+    private bool _hasSent;
 
     public void Note(ProgramEffect effect)
     {
+        // Its callee can store a notice for it, which only the end of a program deletes.
+        _hasSent |= effect is ProgramEffect.Send;
         if (
             effect is ProgramEffect.CallHost
             {
@@ -35,7 +37,10 @@ internal sealed class InstancePacker(ProgramRecord record)
     }
 
     /// <summary>Returns the next commit, with a <see cref="ProgramCommit.Packing"/> if it is to have one.</summary>
-    public ProgramCommit Add(ProgramCommit commit)
+    public ProgramCommit Add(ProgramCommit commit) =>
+        _previous = Pack(_previous is { WasShort: true } ? commit with { FollowsShort = true } : commit);
+
+    private ProgramCommit Pack(ProgramCommit commit)
     {
         _event ??= commit.AcceptedEvents is [{ IsNew: true } first] ? first : null;
         if (_packed is null || !Fits(commit, _packed))
@@ -50,24 +55,32 @@ internal sealed class InstancePacker(ProgramRecord record)
         // A task no longer has its arguments, so only the first report of a run has its cause.
         foreach (ProgramRun run in commit.Runs)
             _run = _run is null ? run : run with { Cause = _run.Cause, StartedAt = _run.StartedAt };
+        if (commit.State is { } state)
+            (_packed.Fuel, _packed.MemoryBytes) = (state.Fuel, state.MemoryBytes);
+        bool mayBeShort = (commit.Kind == CommitKind.Create || commit.FollowsShort) && !_hasSent && _event is not null;
         if (
-            commit.State is { Status: ProgramStatus.Completed, Owner: null, WakeAt: null, LastFailure: null } state
+            commit.State is { Status: ProgramStatus.Completed, Owner: null, WakeAt: null, LastFailure: null }
             && _run is { Status: RunStatus.Succeeded }
         )
         {
-            _packed.Fuel = state.Fuel;
-            return commit with
-            {
-                Packing = new Packing(_run, _packed.ToStored(), _hasResult, _hasOutput),
-                Snapshot = null,
-            };
+            // Only a promotion needs these.
+            (_packed.MemoryBytes, _packed.PreviousDeletion) = (0, 0);
+            return commit with { Packing = new Packing(_run, _packed.ToStored(), mayBeShort), Snapshot = null };
         }
-        _hasResult |= commit.Results.Count > 0;
-        _hasOutput |= commit.Output.Count > 0;
+        if (mayBeShort && _run is { Status: RunStatus.Running } && IsRestoredByPromotion(commit, _packed))
+            return commit with { Packing = new Packing(_run, _packed.ToStored(), MayBeShort: true) };
         if (commit.Snapshot is not null)
             _packed = null;
         return commit;
     }
+
+    /// <summary>Returns whether a promotion would write all that a commit has, which does not end its run.</summary>
+    private static bool IsRestoredByPromotion(ProgramCommit commit, PackedInstance packed) =>
+        commit is { Snapshot: null, Results: [] }
+        && packed.Entries.Count + packed.Output.Count <= ShortRunTable.MaxParts
+        && commit.Output.All(chunk => chunk.Text.Length > 0)
+        && (commit.Output is not [.., var last] || last.End == packed.ReadOutput().Last().End)
+        && (commit.State is not { } state || state == ShortRunTable.StateOf(packed, state.Owner ?? 0));
 
     private bool Fits(ProgramCommit commit, PackedInstance packed)
     {
@@ -79,6 +92,9 @@ internal sealed class InstancePacker(ProgramRecord record)
         string key = _event?.Key ?? "";
         return bytes <= PackedInstance.MaxBytes
             && commit is { Failures: [], SettledHostCalls: [], CallWatches: [], Labels: null, OriginBlobs: null }
+            // A successor takes over the failed runs of its name, and can begin with a redelivered call.
+            && !commit.HadFailures
+            && !key.StartsWith(InboxQueue.Calls, StringComparison.Ordinal)
             && commit.AcceptedEvents.All(accepted => accepted.Key == key)
             && commit.Runs.All(run => run.Key == ProgramRun.KeyOf(key))
             && commit.Results.All(result => result.Key == $"{CallKey.Of(0, 0, key)}");

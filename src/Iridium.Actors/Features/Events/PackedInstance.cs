@@ -27,6 +27,7 @@ internal sealed partial class PackedInstance
             Instance = program.Instance,
             Template = StartOf(program.Origin.Template),
             CreatedAt = MicrosecondsOf(program.Origin.CreatedAt),
+            PreviousDeletion = program.PreviousDeletion,
         };
 
     /// <summary>Reads what <see cref="ToStored"/> has returned.</summary>

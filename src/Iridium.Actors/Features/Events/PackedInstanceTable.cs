@@ -5,12 +5,11 @@ using Iridium.Runtime.Runs;
 
 namespace Iridium.Actors.Features.Events;
 
-/// <summary>What the last commit of an event's own instance writes in place of all its rows.</summary>
-/// <param name="Run">Its only run, which has succeeded.</param>
+/// <summary>What a commit of an event's own instance writes to its run, in place of all its other rows.</summary>
+/// <param name="Run">Its only run, which is running or has succeeded.</param>
 /// <param name="Instance">The result of <see cref="PackedInstance.ToStored"/>.</param>
-/// <param name="HasResult">Whether an earlier commit has stored the run's result.</param>
-/// <param name="HasOutput">Whether an earlier commit has stored output.</param>
-internal sealed record Packing(ProgramRun Run, byte[] Instance, bool HasResult, bool HasOutput);
+/// <param name="MayBeShort">Whether the instance has no other rows, as far as its activation knows.</param>
+internal sealed record Packing(ProgramRun Run, byte[] Instance, bool MayBeShort);
 
 /// <summary>Keeps the instance of a plain handler that has succeeded in the row of its run.</summary>
 /// <remarks>
@@ -38,34 +37,40 @@ internal sealed class PackedInstanceTable(SqlDatabase database)
         AND d.tenant = r.tenant AND d.name = r.deployment AND d.version = r.packed_version
         """;
 
-    /// <summary>Writes a commit that has a <see cref="ProgramCommit.Packing"/>, after its guard.</summary>
+    /// <summary>Writes the last commit of an instance that is not a short run, after its guard.</summary>
     public static void Write(SqlTransaction transaction, ProgramCommit commit)
     {
-        (ProgramRun run, byte[] packed, bool hasResult, bool hasOutput) = commit.Packing!;
         ProgramRecord program = commit.Program;
         SqlText isOwn = $"tenant = {TenantTable.IdOf(program.Id.Tenant)} AND instance = {program.Instance}";
-        if (commit.Kind != CommitKind.Create)
-        {
-            transaction.AddIndependent($"DELETE FROM iridium_journal WHERE {isOwn}");
-            // The node writes these between commits, and no commit mentions those of a call that was abandoned early.
-            transaction.AddIndependent($"DELETE FROM iridium_pending WHERE {isOwn}");
-            transaction.AddIndependent(Notices.DeletionOf(TenantTable.IdOf(program.Id.Tenant), program.Id.Name));
-        }
-        if (hasResult)
-            transaction.AddIndependent($"DELETE FROM iridium_call WHERE {isOwn}");
-        if (hasOutput)
-            transaction.AddIndependent($"DELETE FROM iridium_output WHERE {isOwn}");
+        transaction.AddIndependent($"DELETE FROM iridium_journal WHERE {isOwn}");
+        transaction.AddIndependent($"DELETE FROM iridium_call WHERE {isOwn}");
+        transaction.AddIndependent($"DELETE FROM iridium_output WHERE {isOwn}");
+        // The node writes these between commits, and no commit mentions those of a call that was abandoned early.
+        transaction.AddIndependent($"DELETE FROM iridium_pending WHERE {isOwn}");
+        transaction.AddIndependent(Notices.DeletionOf(TenantTable.IdOf(program.Id.Tenant), program.Id.Name));
         InboxTable.Accept(transaction, commit);
-        transaction.AddIndependent(
-            $"""
-            UPDATE iridium_run AS r SET status = 'succeeded', instance = NULL, call_key = NULL,
-                started_at = {run.StartedAt}, ended_at = {run.EndedAt}, output_start = {run.OutputStart},
-                output_end = {run.OutputEnd}, cause = {run.Cause.ToByteArray()}, outcome = {run.Outcome:encoded},
-                packed_version = {program.Origin.Version}, packed_instance = {packed}
-            WHERE {IsOf(program.Id)} AND key = {run.Key} AND retry = 0
-            """
-        );
+        transaction.AddIndependent(Update(commit, Assignments(commit)));
     }
+
+    /// <summary>Returns the statement that writes the run of a commit's <see cref="Packing"/>.</summary>
+    /// <param name="kept">The assignments that keep its instance.</param>
+    public static SqlText Update(ProgramCommit commit, SqlText kept)
+    {
+        ProgramRun run = commit.Packing!.Run;
+        return $"""
+            UPDATE iridium_run AS r SET status = {run.Status}, started_at = {run.StartedAt}, ended_at = {run.EndedAt},
+                output_start = {run.OutputStart}, output_end = {run.OutputEnd}, cause = {run.Cause.ToByteArray()},
+                outcome = {run.Outcome:encoded}, {kept}
+            WHERE {IsOf(commit.Program.Id)} AND key = {run.Key} AND retry = 0
+            """;
+    }
+
+    /// <summary>Returns the assignments that keep an instance that has ended.</summary>
+    public static SqlText Assignments(ProgramCommit commit) =>
+        $"""
+            instance = NULL, call_key = NULL, packed_version = {commit.Program.Origin.Version},
+                packed_instance = {commit.Packing!.Instance}, {ShortRunTable.End}
+            """;
 
     /// <returns>Null if the instance is damaged, or is of a deleted deployment whose name is in use again.</returns>
     public static ProgramRecord? Read(SqlRow row, string tenant)

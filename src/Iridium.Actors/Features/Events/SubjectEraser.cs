@@ -107,6 +107,8 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
             await EventRouter.CancelAsync(transaction, id, KeysOf(target), Reason);
         foreach (string target in cancelled.Select(row => row.Target).Except(expected.Targets))
             InboxTable.Advance(transaction, _tenant, target);
+        SqlText shortRuns = $"{ShortRunTable.Of(_tenant, deployment: null)} AND +s.event IN {events}";
+        bool hasShortRuns = await ShortRunTable.PromoteAsync(transaction, shortRuns);
         Found current = await FindInstancesAsync(transaction, runs);
 
         Deletions.DeleteWithChildren(transaction, programs);
@@ -115,7 +117,7 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
         // Nodes find the activations of deleted programs with their next leases.
         if (programs.Exists(program => program.Record.State.Owner is not null))
             Revisions.Advance(transaction, tenant);
-        if (!expected.IsComplete || current.Instances.Except(expected.Instances).Any())
+        if (hasShortRuns || !expected.IsComplete || current.Instances.Except(expected.Instances).Any())
             return (0, true);
         SqlText calls = $"""
             SELECT key FROM iridium_inbox {Db.Index("iridium_inbox_target")}

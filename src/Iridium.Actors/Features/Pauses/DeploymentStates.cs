@@ -118,11 +118,14 @@ internal sealed class DeploymentStates(SqlDatabase database)
     /// <summary>Cancels a page of a disabled deployment's events, or else ends a page of its programs.</summary>
     /// <remarks>The events go first, because a commit that accepts one can start an ended instance again.</remarks>
     /// <returns>Whether there may be more.</returns>
-    public async Task<bool> ContinueDisablingAsync(SqlAccount account, StoredPause pause, DateTimeOffset now) =>
-        await database.DeleteAsync(account, transaction => CancelEventsAsync(transaction, pause)).ConfigureAwait(false)
-        || await database
-            .DeleteAsync(account, transaction => EndProgramsAsync(transaction, pause, now))
-            .ConfigureAwait(false);
+    public async Task<bool> ContinueDisablingAsync(SqlAccount account, StoredPause pause, DateTimeOffset now)
+    {
+        if (await database.DeleteAsync(account, write => CancelEventsAsync(write, pause)).ConfigureAwait(false))
+            return true;
+        SqlText shortRuns = ShortRunTable.Of($"{pause.Tenant}", pause.Deployment);
+        await new ShortRunTable(database).PromoteAsync(account, shortRuns).ConfigureAwait(false);
+        return await database.DeleteAsync(account, write => EndProgramsAsync(write, pause, now)).ConfigureAwait(false);
+    }
 
     /// <summary>A slow node must not end what the deployment has started since it was activated again.</summary>
     private static ValueTask<bool> ExistsAsync(SqlTransaction transaction, StoredPause pause) =>

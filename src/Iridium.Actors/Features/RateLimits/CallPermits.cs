@@ -98,7 +98,7 @@ internal sealed class CallPermits(
         if (IsTransient)
             return HostResultData.Deferred(Repetition);
         Telemetry.RecordRateLimit(_limit, Tenant, "queued");
-        await node.EnqueueAsync(call).ConfigureAwait(false);
+        await node.EnqueueAsync(activation.Id, call).ConfigureAwait(false);
         return HostResultData.Deferred(Reminder) with { HasRows = true };
     }
 

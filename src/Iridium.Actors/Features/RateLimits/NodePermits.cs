@@ -129,9 +129,10 @@ internal sealed class NodePermits(
         );
 
     /// <summary>Has a call wait in the store.</summary>
-    public async Task EnqueueAsync(WaitingCall call)
+    public async Task EnqueueAsync(ProgramId program, WaitingCall call)
     {
         ProgramStore store = await session.GetAsync().ConfigureAwait(false);
+        await store.ShortRuns.PromoteAsync(program).ConfigureAwait(false);
         if (await store.RateLimits.AddAsync(call).ConfigureAwait(false))
             _ = SendAsync(Issuer, call.Tenant, new NoteWaiting(call.Limit));
     }

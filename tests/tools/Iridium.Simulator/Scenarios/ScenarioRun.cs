@@ -40,7 +40,7 @@ internal sealed class ScenarioRun : IDisposable
 
     public Payments Payments => World.Host.Payments;
 
-    /// <summary>The number of journal entries that all programs have committed.</summary>
+    /// <summary>The number of journal entries that all programs have committed, and of promotions.</summary>
     public int Commits { get; private set; }
 
     public async Task RunAsync()

@@ -17,7 +17,8 @@ internal sealed class StoreChecks(Simulation world, Clients clients)
 
     private const string Leftovers = """
         SELECT (SELECT COUNT(*) FROM iridium_run r JOIN iridium_program p ON p.tenant = r.tenant AND p.name = r.program
-                WHERE r.packed_instance IS NOT NULL)
+                WHERE r.packed_instance IS NOT NULL OR r.short_owner IS NOT NULL)
+            + (SELECT COUNT(*) FROM iridium_run WHERE short_owner IS NOT NULL AND status <> 'running')
             + (SELECT COUNT(*) FROM (
                 SELECT instance FROM iridium_journal UNION SELECT instance FROM iridium_snapshot
                 UNION SELECT instance FROM iridium_output UNION SELECT instance FROM iridium_call

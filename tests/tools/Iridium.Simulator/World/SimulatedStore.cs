@@ -1,4 +1,6 @@
+using System.Text;
 using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Events;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -42,6 +44,7 @@ internal sealed class SimulatedStore : IDisposable
         connection.CreateFunction("random", () => _random.NextInt64());
         connection.CreateFunction("randomblob", (int length) => _random.GetItems<byte>([1, 2, 3, 4], length));
         connection.CreateFunction<string, long, long, long?, long, bool>("appended", NoteAppended);
+        connection.CreateFunction<string, long, bool, bool>("shortened", NoteShortRun);
         connection.CreateFunction<string, long?, string, bool>("changed", NoteChanged);
         connection.CreateFunction<long, long, bool>("revoked", CheckRevocation);
         connection.CreateFunction<long, bool, bool>("removed", NoteRemoved);
@@ -138,7 +141,17 @@ internal sealed class SimulatedStore : IDisposable
             $"""
             CREATE TEMP TRIGGER observe_journal AFTER INSERT ON main.iridium_journal BEGIN
                 SELECT appended(name, instance, epoch, owner, NEW.sequence) FROM iridium_program
-                WHERE instance = NEW.instance;
+                WHERE instance = NEW.instance AND NOT EXISTS (
+                    SELECT 1 FROM iridium_run WHERE short_owner IS NOT NULL AND instance = NEW.instance);
+            END
+            """
+        );
+        _session.Add(
+            $"""
+            CREATE TEMP TRIGGER observe_short AFTER UPDATE OF short_journal ON main.iridium_run
+            WHEN COALESCE(NEW.short_owner, OLD.short_owner) IS NOT NULL BEGIN
+                SELECT shortened(NEW.program, COALESCE(OLD.short_owner, NEW.short_owner),
+                    COALESCE(NEW.short_journal, NEW.packed_instance) IS NULL);
             END
             """
         );
@@ -198,7 +211,15 @@ internal sealed class SimulatedStore : IDisposable
             """,
             text,
             program
-        ) == 1;
+        ) == 1
+        || List($"SELECT s.short_journal {ShortRunTable.All} AND COALESCE(s.program = {program}, TRUE)", ReadShortRun)
+            .SelectMany(run => run.Entries)
+            .Any(entry => entry.Data.Span.IndexOf(Encoding.UTF8.GetBytes(text)) >= 0);
+
+    /// <summary>Counts the programs and the short runs that name a node as their owner.</summary>
+    public long CountOwned(SimulatedNode node) =>
+        Read("SELECT COUNT(*) FROM iridium_program WHERE owner = $1", node.Id)
+        + Read("SELECT COUNT(*) FROM iridium_run WHERE short_owner = $1", node.Id);
 
     public List<ProgramId> ListFaulted() =>
         _session
@@ -245,6 +266,20 @@ internal sealed class SimulatedStore : IDisposable
             _foreignEntries.Add((program, instance, epoch, sequence));
         _latestCommits[(_writer, program)] = _timeline.Now;
         Appended?.Invoke(_writer);
+        return true;
+    }
+
+    private static PackedInstance ReadShortRun(SqlRow row) => PackedInstance.FromStored(row.Bytes("short_journal"))!;
+
+    private bool NoteShortRun(string program, long owner, bool isPromoted)
+    {
+        _changes.Add((program, isPromoted ? "promotes it" : "commits to its short run"));
+        if (!isPromoted)
+        {
+            _log.Check(owner == _writer!.Id, program, $"Only its owner commits to a short run, but {_writer} has.");
+            _latestCommits[(_writer, program)] = _timeline.Now;
+        }
+        Appended?.Invoke(_writer!);
         return true;
     }
 

@@ -31,6 +31,8 @@ internal sealed class CommitPipeline(
     public void Add(StepResult result, bool isLast)
     {
         row.NoteActivity(result.State, host.Now);
+        foreach (ProgramEffect effect in result.Effects)
+            _packer?.Note(effect);
         bool mayBeReplaced = activation.IsNamed && result.Commit is null;
         ImmutableArray<ProgramEffect> effects = mayBeReplaced
             ? gate.HoldForNextCommit(result.Effects, _needsOwnership)
@@ -113,7 +115,6 @@ internal sealed class CommitPipeline(
         if (actsOutside && _defersCalls)
             return;
         output.Add(effect);
-        _packer?.Note(effect);
         host.Perform(effect);
     }
 }

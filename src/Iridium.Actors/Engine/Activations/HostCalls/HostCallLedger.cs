@@ -141,7 +141,7 @@ internal sealed class HostCallLedger(
                 return;
             if (!effect.MayHaveStarted)
             {
-                PendingCallTable table = await GetTableAsync().ConfigureAwait(false);
+                PendingCallTable table = await PrepareToAddAsync().ConfigureAwait(false);
                 _hasRows = true;
                 _isStarted = await table.MarkStartedAsync(Tenant, StartRow, node.Owner).ConfigureAwait(false);
             }
@@ -158,6 +158,14 @@ internal sealed class HostCallLedger(
 
     private async Task<PendingCallTable> GetTableAsync() =>
         (await node.Session.GetAsync().ConfigureAwait(false)).PendingCalls;
+
+    /// <summary>Returns the table, once the program has the row to which those of its host calls belong.</summary>
+    private async Task<PendingCallTable> PrepareToAddAsync()
+    {
+        ProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
+        await store.ShortRuns.PromoteAsync(activation.Id).ConfigureAwait(false);
+        return store.PendingCalls;
+    }
 
     /// <summary>
     /// Returns whether a call that runs at most once has started, in this attempt or before its callback.
@@ -255,7 +263,7 @@ internal sealed class HostCallLedger(
                 "HostError",
                 $"{draft.Function}() has to wait for a decision, which an unnamed script cannot. Deploy the script"
             );
-        PendingCallTable table = await GetTableAsync().ConfigureAwait(false);
+        PendingCallTable table = await PrepareToAddAsync().ConfigureAwait(false);
         DateTimeOffset now = node.Clock.Now;
         var call = new NewPendingCall(
             RowOf(kind),

@@ -113,6 +113,7 @@ internal sealed class ProgramOperations(
         Names.ValidateDeployment(name, null!);
         if (start.Node.Length > 0 && membership.View.Find(start.Node) is null)
             return HostResultData.Error("RuntimeError", $"{name} was not started: there is no node {start.Node}");
+        await PromoteAsync(Id).ConfigureAwait(false);
         _hold?.BeginStart();
         Creation creation = await modules.StoreAsync(Id, start, call, code, _hold).ConfigureAwait(false);
         var request = new PendingRequest(new ProgramId(Id.Tenant, name), new Invoke("", [], CallMode.Call))
@@ -137,6 +138,10 @@ internal sealed class ProgramOperations(
             : HostResultData.OfProgram(name);
     }
 
+    /// <summary>Gives a short run the row to which a child or a watch refers.</summary>
+    private async Task PromoteAsync(ProgramId program) =>
+        await (await session.GetAsync().ConfigureAwait(false)).ShortRuns.PromoteAsync(program).ConfigureAwait(false);
+
     private Parentage? ParentageOf(HostCallRequest.Start start) =>
         activation.IsNamed
             ? new Parentage(DeletionLog.SubjectOf(Id.Name), start.Name.Length == 0 ? activation.Record.Sender : null)
@@ -159,13 +164,16 @@ internal sealed class ProgramOperations(
     {
         Names.ValidateNonEmpty(watch.Function, null!, "function's name");
         ProgramId target = ProgramId.Parse(Id.Tenant, watch.Program ?? Id.Name);
+        ProgramId watched = ProgramId.Parse(Id.Tenant, watch.Watched);
+        foreach (ProgramId program in (ProgramId[])[Id, target, watched])
+            await PromoteAsync(program).ConfigureAwait(false);
         ProgramStore store = await session.GetAsync().ConfigureAwait(false);
         await store
             .Notices.WatchAsync(
                 Notice.OfWatch(
                     target,
                     $"watch-{activation.Record.Sender:x}-{call.Number:x8}-{call.Cause:N}",
-                    ProgramId.Parse(Id.Tenant, watch.Watched).Name,
+                    watched.Name,
                     watch.Function,
                     watch.Arguments
                 ),

@@ -1,5 +1,6 @@
 using System.Text;
 using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Events;
 using Iridium.Actors.Features.Pauses;
 
 namespace Iridium.Actors.Engine.Store;
@@ -291,7 +292,10 @@ internal sealed class CatalogQueries(SqlDatabase database)
     public Task<IReadOnlyList<long>> FindInstancesAsync(long[] instances) =>
         database.QueryAsync<long>(
             NodeTask.Polling,
-            $"SELECT instance FROM iridium_program WHERE instance IN {instances} AND {CatalogTable.IsVisible}"
+            $"""
+            SELECT instance FROM iridium_program WHERE instance IN {instances} AND {CatalogTable.IsVisible}
+            UNION ALL SELECT s.instance {ShortRunTable.Visible} AND +s.instance IN {instances}
+            """
         );
 
     /// <summary>Returns those of a tenant's programs that may have a message to another program outstanding.</summary>
@@ -312,6 +316,8 @@ internal sealed class CatalogQueries(SqlDatabase database)
             UNION ALL SELECT sender FROM iridium_program
             WHERE tenant = {TenantTable.IdOf(tenant)} AND sender IN {senders} AND sender IS NOT NULL
                 AND NOT ({isAtRest})
+            UNION ALL SELECT s.instance {ShortRunTable.Of(TenantTable.IdOf(tenant), deployment: null)}
+                AND +s.instance IN {senders}
             """
         );
     }

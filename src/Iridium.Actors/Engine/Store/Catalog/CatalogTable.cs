@@ -47,7 +47,7 @@ internal static class CatalogTable
     /// Since the placement, a namesake may have been created, have run the same request, and have been deleted. If that
     /// deletion is still in flight, the statement cannot see it, and the unique index would only wait for it. So the
     /// statement also looks for the namesake itself. Likewise, the statement that holds the origin misses a pause for
-    /// whose lock it has waited. A program that is packed at once passes the same checks, and gets no row.
+    /// whose lock it has waited.
     /// </remarks>
     public static SqlStatement Insert(SqlTransaction transaction, OriginKey origin, ProgramCommit commit)
     {
@@ -60,35 +60,22 @@ internal static class CatalogTable
             ("previous_deletion", program.PreviousDeletion),
             ("oldest_at", OutputTable.TimeOf(commit)),
         ];
-        string name = program.Id.Name;
-        SqlText hasNoNamesake =
-            $"AND NOT EXISTS (SELECT 1 FROM iridium_program WHERE tenant = o.tenant AND name = {name})";
-        SqlText isNotDeployed = commit.IsStarted
-            ? (SqlText)$"AND NOT {DeploymentNames.IsDeployed($"o.tenant", name)}"
-            : SqlText.Empty;
-        // A commit that accepts the event requires its row anyway. Otherwise a late copy of a packed instance's event
-        // would run the top-level code again.
-        SqlText hasEvent = SqlText.If(
-            EventNames.IsOwnName(name) && !commit.AcceptedEvents.Any(accepted => accepted.IsNew),
-            $"AND EXISTS (SELECT 1 {InboxTable.EventsOf($"o.tenant", name)} {Db.Share})"
-        );
-        SqlText ifAllowed = $"""
-            {OriginTable.ByKey(origin)} AND {PauseTable.OfOrigin} IS NULL
-                AND {DeploymentStates.Of($"o.tenant", $"o.deployment")} IS NULL
-                AND NOT EXISTS (SELECT 1 FROM iridium_tombstone WHERE instance = {program.Instance})
-                AND NOT EXISTS (SELECT 1 FROM iridium_deletion WHERE tenant = {origin.Tenant} AND scope = 'program'
-                    AND subject = {DeletionLog.SubjectOf(name)} AND number > {program.PreviousDeletion})
-                {isNotDeployed} {hasEvent}
-            """;
-        if (commit.Packing is not null)
-            return transaction.Add<long>($"SELECT 1 {ifAllowed} {hasNoNamesake}");
         return transaction.Add(
             $"""
             INSERT INTO iridium_program (tenant, origin, {columns:names})
-            SELECT o.tenant, o.id, {columns:values} {ifAllowed} {Db.IfConcurrent(hasNoNamesake)} ON CONFLICT DO NOTHING
+            SELECT o.tenant, o.id, {columns:values} {IfAllowed(origin, commit)}
+                {Db.IfConcurrent(HasNoNamesake($"{program.Id.Name}"))} ON CONFLICT DO NOTHING
             """
         );
     }
+
+    /// <summary>Returns a query with the checks of <see cref="Insert"/>, for a program that gets no row.</summary>
+    public static SqlText CheckCreation(OriginKey origin, ProgramCommit commit) =>
+        $"SELECT 1 {IfAllowed(origin, commit)} {HasNoNamesake($"{commit.Program.Id.Name}")}";
+
+    /// <summary>Returns whether a commit is that of an event's own instance, and does not accept the event.</summary>
+    public static bool PrecedesOwnEvent(ProgramCommit commit) =>
+        EventNames.IsOwnName(commit.Program.Id.Name) && !commit.AcceptedEvents.Any(accepted => accepted.IsNew);
 
     /// <summary>Deletes the row of a program that is being packed, if it has the epoch.</summary>
     public static SqlStatement Remove(SqlTransaction transaction, long instance, long epoch) =>
@@ -222,7 +209,7 @@ internal static class CatalogTable
             .. ColumnsOf(state),
         ];
 
-    private static (string, SqlValue)[] ColumnsOf(CatalogState state) =>
+    public static (string, SqlValue)[] ColumnsOf(CatalogState state) =>
         [
             ("owner", state.Owner),
             ("wake_at", state.WakeAt),
@@ -243,4 +230,32 @@ internal static class CatalogTable
             ("old_calls", state.OldCalls),
             ("labels", ColumnCodec.Encode(state.Labels)),
         ];
+
+    /// <summary>Returns a further condition: no program of the tenant of an origin <c>o</c> has a name.</summary>
+    public static SqlText HasNoNamesake(SqlText name) =>
+        $"AND NOT EXISTS (SELECT 1 FROM iridium_program WHERE tenant = o.tenant AND name = {name})";
+
+    /// <summary>Selects the origin <c>o</c> of a new program, if only a namesake can prevent its creation.</summary>
+    private static SqlText IfAllowed(OriginKey origin, ProgramCommit commit)
+    {
+        ProgramRecord program = commit.Program;
+        string name = program.Id.Name;
+        SqlText isNotDeployed = commit.IsStarted
+            ? (SqlText)$"AND NOT {DeploymentNames.IsDeployed($"o.tenant", name)}"
+            : SqlText.Empty;
+        // A commit that accepts the event requires its row anyway. Otherwise a late copy of a packed instance's event
+        // would run the top-level code again.
+        SqlText hasEvent = SqlText.If(
+            PrecedesOwnEvent(commit),
+            $"AND EXISTS (SELECT 1 {InboxTable.EventsOf($"o.tenant", name)} {Db.Share})"
+        );
+        return $"""
+            {OriginTable.ByKey(origin)} AND {PauseTable.OfOrigin} IS NULL
+                AND {DeploymentStates.Of($"o.tenant", $"o.deployment")} IS NULL
+                AND NOT EXISTS (SELECT 1 FROM iridium_tombstone WHERE instance = {program.Instance})
+                AND NOT EXISTS (SELECT 1 FROM iridium_deletion WHERE tenant = {origin.Tenant} AND scope = 'program'
+                    AND subject = {DeletionLog.SubjectOf(name)} AND number > {program.PreviousDeletion})
+                {isNotDeployed} {hasEvent}
+            """;
+    }
 }

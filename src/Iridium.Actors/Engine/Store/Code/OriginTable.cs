@@ -64,8 +64,10 @@ internal static class OriginTable
     /// Returns an origin's id if its version is deployed. The origin, the version and the tenant then cannot be deleted
     /// until the transaction has ended.
     /// </summary>
-    public static SqlQuery<long> Hold(SqlTransaction transaction, OriginKey key) =>
-        transaction.Add<long>($"SELECT o.id {ByKey(key)} AND {IsDeployed(key)} {Db.Share}");
+    public static SqlQuery<long> Hold(SqlTransaction transaction, OriginKey key) => transaction.Add<long>(Holding(key));
+
+    /// <summary>Returns the query of <see cref="Hold"/>.</summary>
+    public static SqlText Holding(OriginKey key) => $"SELECT o.id {ByKey(key)} AND {IsDeployed(key)} {Db.Share}";
 
     /// <summary>
     /// Like <see cref="Intern"/> and <see cref="Hold"/>, for an import. It needs no version, because the programs that

@@ -36,7 +36,16 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         // All transactions lock programs in this order, which avoids deadlocks.
         commits = [.. commits.OrderBy(commit => commit.Instance)];
         foreach (PendingCommit commit in commits)
-            commit.Reset();
+            commit.Reset(mode);
+        List<PendingCommit> promoted = commits.FindAll(commit => commit.Commit.FollowsShort && !commit.IsShort);
+        if (promoted.Count > 0)
+        {
+            transaction.Subject = promoted;
+            await ShortRunTable.PromoteAsync(
+                transaction,
+                [.. promoted.Select(commit => ShortRunTable.Of(commit.Commit.Program.Id))]
+            );
+        }
         if (mode == CommitMode.Optimistic)
             await WriteOptimisticallyAsync(commits);
         else
@@ -61,10 +70,11 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
     {
         foreach (PendingCommit[] same in ByOrigin(commits))
         {
+            // No guard has this subject, so each gets a snapshot from after the wait for the origin.
             transaction.Subject = same;
             OriginKey origin = same[0].Origin!;
             if (same[0].Commit.Kind == CommitKind.Create && wasStored(origin))
-                transaction.Require(OriginTable.Hold(transaction, origin));
+                transaction.Require(transaction.AddIndependent(OriginTable.Holding(origin)));
             else
                 transaction.Require((await HoldOriginAsync(same)).Id);
         }
@@ -142,8 +152,12 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         long epoch = commit.Kind == CommitKind.Activate ? commit.PreviousEpoch : commit.Program.Epoch;
         pending.Guard = (commit.Kind, pending.Entry) switch
         {
+            _ when pending.IsShort => ShortRunTable.Write(transaction, pending),
+            (CommitKind.Create, _) when pending.IsPacked => transaction.Add<long>(
+                CatalogTable.CheckCreation(pending.Origin!, commit)
+            ),
             (CommitKind.Create, _) => CatalogTable.Insert(transaction, pending.Origin!, commit),
-            _ when commit.Packing is not null => CatalogTable.Remove(transaction, pending.Instance, epoch),
+            _ when pending.IsPacked => CatalogTable.Remove(transaction, pending.Instance, epoch),
             (CommitKind.Append, { } entry) => HistoryTables.Append(transaction, pending.Instance, epoch, entry),
             (_, { } entry) => HistoryTables.AppendAfterRecovery(transaction, commit, entry),
             _ => HistoryTables.CheckEnd(transaction, pending.Instance, epoch, commit.PreviousFuel, commit.JournalEnd),
@@ -153,13 +167,13 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
     private async ValueTask WriteRestAsync(List<PendingCommit> accepted)
     {
         List<Action> prunings = [];
-        foreach (PendingCommit commit in accepted)
+        foreach (PendingCommit commit in accepted.Where(commit => !commit.IsShort))
         {
             transaction.Subject = commit.Alone;
-            if (commit.Commit.Packing is null)
-                WriteData(commit);
-            else
+            if (commit.IsPacked)
                 PackedInstanceTable.Write(transaction, commit.Commit);
+            else
+                WriteData(commit);
             if (commit.Snapshot is { } snapshot)
                 prunings.Add(WriteSnapshot(commit, snapshot));
         }
@@ -176,6 +190,8 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         ProgramCommit commit = pending.Commit;
         if (commit.Kind == CommitKind.Create && pending.Entry is { } entry)
             HistoryTables.Insert(transaction, pending.Instance, entry);
+        if (commit.Kind == CommitKind.Create && CatalogTable.PrecedesOwnEvent(commit))
+            ShortRunTable.Exclude(transaction, commit.Program);
         if (commit is { Kind: CommitKind.Create, Program.Parent: { } parent })
             Deletions.RenewIfDeleted(transaction, pending.Instance, parent);
         if (commit.Output.Count > 0)
@@ -259,7 +275,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         transaction.Subject = commits;
         if (programs != 0 || used.Length > 0)
             TenantTable.AddUsage(transaction, $"name = {tenant}", programs, used);
-        foreach (PendingCommit pending in commits)
+        foreach (PendingCommit pending in commits.Where(commit => !commit.IsShort))
         {
             transaction.Subject = pending.Alone;
             ProgramCommit commit = pending.Commit;

@@ -1,4 +1,5 @@
 using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Events;
 using Iridium.Runtime.Events;
 
 namespace Iridium.Actors.Engine.Store;
@@ -21,9 +22,9 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
                 IsFromDeployment = commit.IsFromDeployment,
                 IsForCreation = commit.Kind == CommitKind.Create,
             };
-        if (commit.Packing is { } packing)
+        if (IsPacked)
         {
-            HistoryBytes = 2 * RowBytes + packing.Instance.Length;
+            HistoryBytes = 2 * RowBytes + commit.Packing!.Instance.Length;
             Bytes = HistoryBytes;
             return;
         }
@@ -87,17 +88,24 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
     public bool ChangesTenant => Commit.State is not null || Commit.UsedCalls != 0 || Commit.UsedFuel != 0;
 
     /// <summary>Whether its guard is all that it writes, so that nothing depends on the guard's success.</summary>
-    public bool IsOnlyGuard => !HasAttachments && !ChangesTenant && Commit is { Labels: null, Runs.Count: 0 };
+    public bool IsOnlyGuard =>
+        !HasAttachments && !ChangesTenant && Commit is { Labels: null, Runs.Count: 0 } && !IsShort;
 
     public bool HasEnded => Commit.State is { Status.IsFinal: true };
+
+    /// <summary>Whether it leaves nothing of its program but the row of the run.</summary>
+    public bool IsPacked => HasEnded && Commit.Packing is not null;
+
+    /// <summary>Whether this attempt writes it as a commit of a short run; see <see cref="ShortRunTable"/>.</summary>
+    public bool IsShort { get; private set; }
 
     /// <summary>
     /// Whether it updates the catalog row. A new row already has its state.
     /// </summary>
-    public bool IsCheckpoint => Commit.State is not null && Commit is { Kind: not CommitKind.Create, Packing: null };
+    public bool IsCheckpoint => Commit.State is not null && Commit.Kind != CommitKind.Create && !IsPacked;
 
     /// <summary>By how much it changes the number of rows in the catalog.</summary>
-    public int AddedPrograms => (Commit.Kind == CommitKind.Create ? 1 : 0) - (Commit.Packing is null ? 0 : 1);
+    public int AddedPrograms => IsShort ? 0 : (Commit.Kind == CommitKind.Create ? 1 : 0) - (IsPacked ? 1 : 0);
 
     /// <summary>A list of only this commit.</summary>
     public PendingCommit[] Alone => field ??= [this];
@@ -115,6 +123,8 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
 
     public CommitOutcome Outcome => Guard?.Count == 1 ? CommitOutcome.Committed : CommitOutcome.Fenced;
 
-    /// <summary>Forgets the statements of a transaction that was rolled back.</summary>
-    public void Reset() => Guard = null;
+    /// <summary>Begins an attempt, and forgets the statements of a transaction that was rolled back.</summary>
+    /// <remarks>A rejected short commit may only have met a promotion, so it is repeated as any other.</remarks>
+    public void Reset(CommitMode mode) =>
+        (Guard, IsShort) = (null, mode == CommitMode.Optimistic && Commit.Packing is { MayBeShort: true });
 }

@@ -119,7 +119,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
         return job with { Description = deletion with { CancelledEvents = waiting } };
     }
 
-    /// <returns>It is not done if it has only deleted a page of the events.</returns>
+    /// <returns>It is not done if it has only deleted a page of the events, or promoted one of runs.</returns>
     private static async ValueTask<(bool IsDone, JobRecord? Job)> HideDeploymentAsync(
         SqlTransaction transaction,
         JobRecord job,
@@ -130,7 +130,10 @@ internal sealed class DeletionJobs(SqlDatabase database)
         DeletionLog.Hold(transaction, isAlone: true);
         if (await TenantTable.LockAsync(transaction, job.Description.Tenant) is not { } id)
             return (true, null);
-        if (!await EventRouter.TryCancelAsync(transaction, id, name, "Its deployment was deleted."))
+        if (
+            !await EventRouter.TryCancelAsync(transaction, id, name, "Its deployment was deleted.")
+            || await ShortRunTable.PromoteAsync(transaction, ShortRunTable.Of($"{id}", name))
+        )
         {
             await JobTable.RequireRoomAsync(transaction, job, maxJobs);
             return (false, null);

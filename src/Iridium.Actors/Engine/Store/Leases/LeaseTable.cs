@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Security.Cryptography;
 using Iridium.Actors.Engine.Membership;
 using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Events;
 using Iridium.Actors.Features.Recipes;
 
 namespace Iridium.Actors.Engine.Store;
@@ -180,6 +181,8 @@ internal sealed class LeaseTable(SqlDatabase database)
             SELECT p.instance, t.name AS tenant, p.name FROM iridium_program p {Db.Index("iridium_program_owner")}
                 JOIN iridium_tenant t ON t.id = p.tenant
             WHERE p.owner = {node} AND {CatalogTable.IsVisible}
+            UNION ALL SELECT s.instance, (SELECT t.name FROM iridium_tenant t WHERE t.id = s.tenant), s.program
+                {ShortRunTable.Visible} AND s.short_owner = {node}
             """,
             row => (row.Long("instance"), new ProgramId(row.Text("tenant"), row.Text("name")))
         );
@@ -189,7 +192,14 @@ internal sealed class LeaseTable(SqlDatabase database)
     /// <paramref name="now"/>. Unless the node has crashed they are passivated, so that none is suspected of a crash.
     /// </summary>
     /// <returns>The number of programs released.</returns>
-    public Task<int> ReleaseAsync(long node, DateTimeOffset now, int limit) =>
+    public async Task<int> ReleaseAsync(long node, DateTimeOffset now, int limit)
+    {
+        SqlText shortRuns = $"{ShortRunTable.All} AND s.short_owner = {node}";
+        await new ShortRunTable(database).PromoteAsync(NodeTask.Polling, shortRuns).ConfigureAwait(false);
+        return await ReleasePageAsync(node, now, limit).ConfigureAwait(false);
+    }
+
+    private Task<int> ReleasePageAsync(long node, DateTimeOffset now, int limit) =>
         database.WriteAsync(NodeTask.Polling, "release", async transaction =>
         {
             List<long> page = await transaction.QueryAsync<long>(
@@ -300,14 +310,12 @@ internal sealed class LeaseTable(SqlDatabase database)
     {
         /// <summary>
         /// The claim of a dying node can commit after its row has been deleted. An owner without a row therefore counts
-        /// as a node that has crashed. The recursion reads one entry of the index for each owner.
+        /// as a node that has crashed. The recursion reads one entry of each index for each owner.
         /// </summary>
         private static readonly SqlText NodesQuery = $"""
             WITH RECURSIVE owners (id) AS (
-                SELECT MIN(owner) FROM iridium_program {Db.Index("iridium_program_owner")} WHERE owner IS NOT NULL
-                UNION ALL
-                SELECT (SELECT MIN(owner) FROM iridium_program {Db.Index("iridium_program_owner")}
-                    WHERE owner > owners.id)
+                SELECT {OwnerAfter($"-1")}
+                UNION ALL SELECT {OwnerAfter($"owners.id")}
                 FROM owners WHERE id IS NOT NULL
             )
             SELECT n.id AS id, alias, address, uid, is_revoked, has_crashed, is_stopping, is_removed,
@@ -343,6 +351,14 @@ internal sealed class LeaseTable(SqlDatabase database)
                 return new NodeReading(nodes, now, known.With(revision, changes));
             }
         }
+
+        private static SqlText OwnerAfter(SqlText node) =>
+            $"""
+                (SELECT MIN(owner) FROM (
+                    SELECT MIN(owner) AS owner FROM iridium_program {Db.Index("iridium_program_owner")}
+                        WHERE owner > {node}
+                    UNION ALL SELECT MIN(s.short_owner) {ShortRunTable.All} AND s.short_owner > {node}) firsts)
+                """;
 
         private static NodeRecord ToNode(SqlRow row) =>
             new(row.Long("id"), row.Text("alias"), new MemberId(row.Text("address"), row.LongOrNull("uid") ?? 0))

@@ -35,7 +35,7 @@ internal sealed partial record StoreTable(string Name, string Size)
         """;
 
     private const string RunsOfEvent = """
-        (SELECT COALESCE(SUM(300 + 4 * length(u.program) + length(u.cause)
+        (SELECT COALESCE(SUM(300 + 4 * length(u.program) + length(u.cause) + COALESCE(length(u.short_journal), 0)
             + COALESCE(length(u.outcome), 0) + COALESCE(length(u.traceback), 0) + COALESCE(length(u.call), 0)), 0)
         FROM iridium_run u WHERE u.tenant = @tenant AND u.event = @number)
         """;

@@ -376,7 +376,7 @@ CREATE TABLE iridium_program (
 -- Lists and counts by deployment and version.
 CREATE INDEX iridium_program_origin ON iridium_program (origin, status, name, old_calls);
 -- Lists in the order of time. The condition is always true. It keeps PostgreSQL from choosing the index for a search by
--- name, as it would when packing leaves the table nearly empty.
+-- name, as it would when short runs leave the table nearly empty.
 CREATE INDEX iridium_program_created ON iridium_program (tenant, created_at, origin) WHERE origin <> 0;
 -- Lists by status, and the stalled programs of all tenants. An idle program is usually in no index from here on.
 CREATE INDEX iridium_program_status ON iridium_program (status, tenant, name) WHERE status <> 'idle';
@@ -729,10 +729,15 @@ CREATE TABLE iridium_run (
     traceback BYTEA,
     packed_version BIGINT,                  -- The version on which the packed instance has run.
     packed_instance BYTEA,                  -- What is left of the event's own instance. See PackedInstanceTable.
+    -- These stand for the rows of that instance while it is a short run. See ShortRunTable.
+    short_owner BIGINT,                     -- The node that has it in memory.
+    short_epoch BIGINT,                     -- Alone, it keeps a queued run from becoming short.
+    short_origin BIGINT,
+    short_journal BYTEA,                    -- In the form of packed_instance.
     PRIMARY KEY (tenant, number),
     UNIQUE (tenant, program, key, retry)
     -- Erasure deletes deployment, program, failure_group, handler, call_key, subject, target, call, cause, outcome.
-    -- Erasure deletes traceback, packed_instance.
+    -- Erasure deletes traceback, packed_instance, short_journal.
 );
 -- The runs of a deployment.
 CREATE INDEX iridium_run_deployment ON iridium_run (tenant, deployment, number);
@@ -747,6 +752,8 @@ CREATE INDEX iridium_run_event ON iridium_run (tenant, event, number);
 CREATE INDEX iridium_run_subject ON iridium_run (tenant, subject, number) WHERE subject IS NOT NULL;
 -- The runs that a program's end cancels, or that its deletion changes.
 CREATE INDEX iridium_run_instance ON iridium_run (tenant, instance) WHERE instance IS NOT NULL;
+-- The short runs of a node that has lost its lease, and those of all nodes.
+CREATE INDEX iridium_run_short ON iridium_run (short_owner) WHERE short_owner IS NOT NULL;
 -- The runs of calls and timers that have expired.
 CREATE INDEX iridium_run_expiry ON iridium_run (expires_at) WHERE expires_at IS NOT NULL AND status <> 'failed';
 -- The open failures of a program, and the one that holds its events.

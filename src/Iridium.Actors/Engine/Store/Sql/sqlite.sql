@@ -688,6 +688,11 @@ CREATE TABLE iridium_run (
     traceback BLOB,
     packed_version INTEGER,                 -- The version on which the packed instance has run.
     packed_instance BLOB,                   -- What is left of the event's own instance. See PackedInstanceTable.
+    -- These stand for the rows of that instance while it is a short run. See ShortRunTable.
+    short_owner INTEGER,                    -- The node that has it in memory.
+    short_epoch INTEGER,                    -- Alone, it keeps a queued run from becoming short.
+    short_origin INTEGER,
+    short_journal BLOB,                     -- In the form of packed_instance.
     UNIQUE (tenant, number),
     UNIQUE (tenant, program, key, retry)
 );
@@ -704,6 +709,8 @@ CREATE INDEX iridium_run_event ON iridium_run (tenant, event, number);
 CREATE INDEX iridium_run_subject ON iridium_run (tenant, subject, number) WHERE subject IS NOT NULL;
 -- The runs that a program's end cancels, or that its deletion changes.
 CREATE INDEX iridium_run_instance ON iridium_run (tenant, instance) WHERE instance IS NOT NULL;
+-- The short runs of a node that has lost its lease, and those of all nodes.
+CREATE INDEX iridium_run_short ON iridium_run (short_owner) WHERE short_owner IS NOT NULL;
 -- The runs of calls and timers that have expired.
 CREATE INDEX iridium_run_expiry ON iridium_run (expires_at) WHERE expires_at IS NOT NULL AND status <> 'failed';
 -- The open failures of a program, and the one that holds its events.

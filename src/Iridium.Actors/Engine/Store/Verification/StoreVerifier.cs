@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Events;
 
 namespace Iridium.Actors.Engine.Store;
 
@@ -203,6 +204,7 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
                     SELECT tenant, instance, CASE WHEN EXISTS (SELECT 1 FROM iridium_program p
                         WHERE p.instance = page.instance)
                         OR EXISTS (SELECT 1 FROM iridium_tombstone t WHERE t.instance = page.instance)
+                        OR page.instance IN (SELECT s.instance {ShortRunTable.All})
                         THEN 1 ELSE 0 END AS has_owner
                     FROM (SELECT DISTINCT tenant, instance FROM (SELECT tenant, instance FROM {SqlText.Raw(table)}
                         WHERE (tenant, instance) > ({after.Tenant}, {after.Instance}) ORDER BY tenant, instance
