@@ -163,7 +163,8 @@ internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridi
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         if (JobRecord.ParseId(id) is not { } number)
             return null;
-        JobRecord? job = await store.Jobs.FindAsync(number).WaitAsync(cancellationToken).ConfigureAwait(false);
+        var account = SqlAccount.Of(owner, NodeTask.Administration);
+        JobRecord? job = await store.Jobs.FindAsync(account, number).WaitAsync(cancellationToken).ConfigureAwait(false);
         return job?.Owner == owner ? job : null;
     }
 }

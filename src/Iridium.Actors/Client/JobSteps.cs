@@ -28,7 +28,7 @@ internal sealed class JobSteps(ClientContext context, NodeServices node)
         try
         {
             ProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
-            JobRecord? job = await store.Jobs.FindAsync(step.Job).ConfigureAwait(false);
+            JobRecord? job = await store.Jobs.FindAsync(NodeTask.Polling, step.Job).ConfigureAwait(false);
             if (job?.Description.Status != JobStatus.Running)
                 return null;
             AuditScope.Current = new AuditScope($"job {job.Description.Id}");

@@ -145,7 +145,7 @@ public sealed class DeletionTests : StoreTest
         for (int step = 0; step < 5; step++)
             await Task.WhenAll(nodes.Select(node => node.DeletionJobs.StepAsync(job, 10, Now)));
 
-        Assert.Equal(120, (await FinishAsync(await Store.Jobs.FindAsync(job.Id)))!.Succeeded);
+        Assert.Equal(120, (await FinishAsync(await Store.Jobs.FindAsync(Tenant, job.Id)))!.Succeeded);
         await AssertUsageAsync(0);
     }
 
@@ -155,7 +155,7 @@ public sealed class DeletionTests : StoreTest
         await CreateAsync("cart/a", of: await DeployAsync("cart"));
         JobRecord first = await StartAsync(isTenant: false);
         JobRecord again = (await Store.DeletionJobs.DeleteDeploymentAsync(Tenant, "cart", 7, Now))!;
-        Assert.Equal((first.Id, null), (again.Id, (await Store.Jobs.FindAsync(first.Id))!.Description.Rate));
+        Assert.Equal((first.Id, null), (again.Id, (await Store.Jobs.FindAsync(Tenant, first.Id))!.Description.Rate));
 
         JobRecord tenant = await StartAsync(isTenant: true);
 

@@ -154,7 +154,7 @@ public abstract class StoreTest : IAsyncLifetime
         {
             Assert.True(steps < 100, "The job does not finish.");
             await Store.DeletionJobs.StepAsync(job, 256, Now);
-            job = await Store.Jobs.FindAsync(job.Id);
+            job = await Store.Jobs.FindAsync(Tenant, job.Id);
         }
         return job?.Description;
     }

@@ -68,8 +68,6 @@ internal sealed class DeploymentStates(SqlDatabase database)
     public Task<bool> TrySetAsync(DeploymentRecord seen, DeploymentState state, DateTimeOffset now) =>
         database.WriteAsync(seen.Tenant, "suspend", async transaction =>
         {
-            if (state == DeploymentState.Active)
-                PauseTable.Unpark(transaction, TenantTable.IdOf(seen.Tenant), seen.Name);
             if (await TenantTable.LockAsync(transaction, seen.Tenant) is not { } tenant)
                 return false;
             if (await transaction.FindAsync<bool>($"SELECT {PauseTable.IsFrozen($"{tenant}")}"))
@@ -89,13 +87,13 @@ internal sealed class DeploymentStates(SqlDatabase database)
                 return false;
             if (state == seen.State)
                 return true;
-            if (state == DeploymentState.Active)
-                PauseTable.Unpark(transaction, $"{tenant}", seen.Name);
             transaction.Add(PauseTable.RestartWaits($"{tenant}", seen.Name, now));
             // This waits for the creations in flight, so that their programs are found and ended.
             if (state == DeploymentState.Disabled)
                 TenantTable.ExcludeCreations(transaction, tenant);
             Write(transaction, tenant, seen.Name, state);
+            if (state == DeploymentState.Active)
+                PauseTable.Unpark(transaction, tenant);
             await ScheduleTable.AlignAsync(transaction, tenant, seen.Name, now);
             Revisions.Advance(transaction, seen.Tenant);
             return true;

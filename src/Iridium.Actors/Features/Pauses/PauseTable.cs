@@ -34,6 +34,9 @@ internal sealed class PauseTable(SqlDatabase database)
     /// <summary>The same for the version <c>d</c> of a deployment.</summary>
     public static readonly SqlText VersionMayRun = MayRun($"d.tenant", $"d.name");
 
+    /// <summary>Selects a tenant for which <see cref="Unpark"/> has left programs.</summary>
+    public static readonly SqlText Unparking = $"SELECT id FROM iridium_tenant WHERE is_unparking LIMIT 1";
+
     private static SqlText DeploymentOfProgram =>
         $"(SELECT own.deployment FROM iridium_origin own WHERE own.id = p.origin)";
 
@@ -69,22 +72,38 @@ internal sealed class PauseTable(SqlDatabase database)
             return;
         }
         transaction.Add($"DELETE FROM iridium_pause WHERE id = {OfTenant($"{tenant}", $"'operator'")}");
-        Unpark(transaction, $"{tenant}", deployment: null);
+        Unpark(transaction, tenant);
     }
 
-    /// <summary>Returns the parked programs of a deployment, or with null of a tenant, to the scheduler.</summary>
+    /// <summary>
+    /// Returns a page of a tenant's parked programs to the scheduler, if no operator's pause holds them any more. The
+    /// sweep continues with the rest.
+    /// </summary>
     /// <remarks>
-    /// The end of a pause calls it before it locks the tenant, because an erasure also locks programs first, and no
-    /// publisher should wait for it. It calls it again under that lock, for any that were parked in between.
+    /// The transaction has locked the tenant. An erasure locks programs first, so this must not wait for any.
     /// </remarks>
-    public static void Unpark(SqlTransaction transaction, SqlText tenant, string? deployment) =>
-        transaction.Add(
-            $"""
-            UPDATE iridium_program SET is_parked = FALSE WHERE instance IN (
-                SELECT p.instance {Waking(tenant, $"{deployment}")} AND p.is_parked = TRUE
-                ORDER BY +p.instance {Db.Lock})
-            """
-        );
+    public static SqlStatement Unpark(SqlTransaction transaction, long tenant)
+    {
+        SqlText freed = $"""
+            {Waking($"{tenant}", $"NULL")} AND p.is_parked = TRUE AND NOT EXISTS (SELECT 1 FROM iridium_pause z
+                WHERE z.tenant = {tenant} AND z.reason = 'operator'
+                    AND (z.scope = 'tenant' OR z.deployment = {DeploymentOfProgram}))
+            """;
+        SqlText page = Db.Rows($"{freed} LIMIT {ParkPage} {Db.SkipLocked}");
+        SqlStatement unparked = transaction.Add($"UPDATE iridium_program SET is_parked = FALSE WHERE {page}");
+        transaction.Add($"UPDATE iridium_tenant SET is_unparking = EXISTS (SELECT 1 {freed}) WHERE id = {tenant}");
+        return unparked;
+    }
+
+    /// <returns>Whether there may be more.</returns>
+    public Task<bool> ContinueUnparkingAsync() =>
+        database.WriteIfAnyAsync(NodeTask.Housekeeping, "sweep", Unparking, async (transaction, tenants) =>
+        {
+            TenantTable.Lock(transaction, tenants[0]);
+            SqlStatement unparked = Unpark(transaction, tenants[0]);
+            await transaction.FlushAsync();
+            return unparked.Changes > 0;
+        });
 
     /// <summary>Returns the statement that keeps the time until now from counting toward a stall.</summary>
     /// <param name="deployment">Null for all of the tenant.</param>

@@ -250,9 +250,20 @@ internal sealed class RunTable(SqlDatabase database)
             $"""
             UPDATE {ByInstance} SET instance = CASE WHEN event IS NULL THEN instance END,
                 {Closed(InstanceDeleted, Db.Now)}
-            WHERE {runs} AND (event IS NOT NULL OR {Db.Unindexed("status")} = 'failed')
+            WHERE {runs} AND ((event IS NOT NULL AND ended_at IS NULL) OR {Db.Unindexed("status")} = 'failed')
             """
         );
+        transaction.Add(DetachPage(tenant, instances));
+    }
+
+    /// <summary>Detaches a page of finished runs. The purge continues with the rest.</summary>
+    public static SqlText DetachPage(long tenant, long[] instances)
+    {
+        SqlText page = $"""
+            FROM {ByInstance} WHERE {Of(Db.Hidden(tenant), instances)} AND +event IS NOT NULL
+            LIMIT {TransactionSize.PageRows:literal}
+            """;
+        return $"UPDATE iridium_run SET instance = NULL WHERE {Db.Rows(page)}";
     }
 
     /// <summary>Finishes the runs of programs that have been ended without running.</summary>

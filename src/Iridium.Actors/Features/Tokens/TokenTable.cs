@@ -44,7 +44,7 @@ internal sealed class TokenTable(SqlDatabase database)
 
     public Task<IReadOnlyList<TokenRecord>> ListAsync(string? after, int limit) =>
         database.QueryAsync(
-            NodeTask.Administration,
+            NodeTask.Authentication,
             $"SELECT {Columns} FROM iridium_token WHERE id > {after ?? ""} ORDER BY id LIMIT {limit}",
             Read
         );

@@ -61,20 +61,23 @@ public sealed class BoundTests : StoreTest
     }
 
     [Fact]
-    public async Task A_commit_of_the_largest_input_result_and_snapshot_fits()
+    public async Task A_commit_of_the_largest_input_result_snapshot_and_image_fits()
     {
         int payload = new IridiumOptions().Limits.MaxPayloadBytes;
         ProgramRecord program = await CreateAsync("large");
 
         await CommitAsync(
-            new ProgramCommit(program, CommitKind.Append)
+            new ProgramCommit(program with { Origin = program.Origin with { Version = 1 } }, CommitKind.Append)
             {
                 Entry = Entry(2, payload),
                 Snapshot = Entry(2, payload + 1),
+                State = Passivated,
+                OriginBlobs = [Bytes(Vm.Isa.Limits.MaxImageBytes, seed: 2)],
                 Results = [new StoredResult("key", Now.AddDays(1), Bytes(payload, seed: 1))],
             }
         );
 
+        Assert.NotEqual(0, Database.Count("iridium_blob_piece"));
         Assert.Equal(2, (await Store.History.LoadAsync(program)).Snapshot?.SequenceNr);
         _guard.After(null!);
     }

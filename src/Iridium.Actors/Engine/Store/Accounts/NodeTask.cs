@@ -24,6 +24,6 @@ internal enum NodeTask
     /// <summary>Reads the messages that other nodes have left for this one.</summary>
     Relay,
 
-    /// <summary>Serves an operator's request that concerns all tenants.</summary>
+    /// <summary>Serves an operator, who must be able to inspect a tenant whose own turns are taken.</summary>
     Administration,
 }

@@ -11,6 +11,12 @@ internal sealed class TransactionSize
     /// <summary>The most that a transaction may cost; see <see cref="FairQueue.CostOf"/>.</summary>
     public const long Bound = 16 << 20;
 
+    /// <summary>The cost at which work that can be divided continues in another transaction.</summary>
+    public const long Page = Bound / 8;
+
+    /// <summary>The rows that fill a <see cref="Page"/>.</summary>
+    public const int PageRows = (int)(Page >> 10);
+
     /// <summary>
     /// The most that one value counts toward the bound. A payload or a snapshot cannot be divided and has a limit of
     /// its own, and a program must commit its input, its result and its snapshot together.
@@ -22,6 +28,9 @@ internal sealed class TransactionSize
     public long Rows { get; private set; }
 
     public long Bytes { get; private set; }
+
+    /// <summary>Whether the statements that have run fill a page.</summary>
+    public bool IsFull => FairQueue.CostOf(Rows, Bytes) >= Page;
 
     /// <summary>The statement during which it has exceeded the bound; null if it has not.</summary>
     public SqlTemplate? ExceededBy { get; private set; }

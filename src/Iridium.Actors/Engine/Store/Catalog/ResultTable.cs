@@ -49,9 +49,11 @@ internal sealed class ResultTable(SqlDatabase database)
             """;
     }
 
-    /// <summary>Deletes the results of old events. The inbox keeps those from running again.</summary>
+    /// <summary>Deletes a page of the results of old events. The inbox keeps those from running again.</summary>
     public static void DeleteHandledBefore(SqlTransaction transaction, long instance, DateTimeOffset cutoff) =>
-        transaction.Add($"DELETE FROM iridium_call WHERE {Owned.By(instance)} AND handled_at < {cutoff}");
+        transaction.Add(
+            Db.DeletePage("iridium_call", $"{Owned.By(instance)} AND handled_at < {cutoff}", TransactionSize.PageRows)
+        );
 
     public static void Delete(SqlTransaction transaction, long instance, string key)
     {
@@ -115,12 +117,23 @@ internal sealed class ResultTable(SqlDatabase database)
     public static ulong HashOf(string key) => XxHash3.HashToUInt64(EncodeKey(key));
 
     /// <summary>Returns the <see cref="ResultTable.HashOf"/> of the keys of a program's retained results.</summary>
-    public Task<IReadOnlyList<ulong>> HashKeysAsync(ProgramRecord program, int limit) =>
-        database.QueryAsync(
-            program.Id.Tenant,
-            $"SELECT key FROM iridium_call WHERE {Owned.By(program.Instance)} LIMIT {limit}",
-            row => XxHash3.HashToUInt64(row.Bytes("key"))
-        );
+    public async Task<IReadOnlyList<ulong>> HashKeysAsync(ProgramRecord program, int limit)
+    {
+        IAsyncEnumerable<byte[]> keys = Paging.ReadAllAsync<byte[]>(TransactionSize.PageRows, ReadAfter, default);
+        return await keys.Take(limit).Select(key => XxHash3.HashToUInt64(key)).ToListAsync().ConfigureAwait(false);
+
+        Task<IReadOnlyList<byte[]>> ReadAfter(byte[]? last) =>
+            database.QueryAsync<byte[]>(
+                program.Id.Tenant,
+                $"""
+                SELECT key FROM iridium_call WHERE {Owned.By(program.Instance)} {SqlText.If(
+                    last is not null,
+                    $"AND key > {last}"
+                )}
+                ORDER BY key LIMIT {TransactionSize.PageRows:literal}
+                """
+            );
+    }
 
     /// <summary>Deletes one page of expired results in each of the database's lanes.</summary>
     /// <returns>Whether there may be more.</returns>

@@ -138,7 +138,11 @@ internal sealed class BlobTable(SqlDatabase database)
         AddHold(transaction, hash, owner);
         if (BlobPieces.AreUsedFor(blob))
         {
+            // A program's linked image is committed with its upgrade, so all its pieces count as one value.
+            (TransactionSize? size, transaction.Size) = (transaction.Size, null);
             BlobPieces.Put(transaction, hash, BlobPieces.Of(blob));
+            transaction.Size = size;
+            size?.AddValue(blob.Length);
             Write(transaction, hash.Hex, (byte[]?)null);
         }
         else

@@ -66,7 +66,7 @@ internal sealed class CommitQueue(int lanes, int lanesOfTenant = 2)
         return removed.ConvertAll(turn => turn.Item);
     }
 
-    private static long CostOf(PendingCommit commit) => FairQueue.CostOf(rows: 1, commit.Bytes);
+    private static long CostOf(PendingCommit commit) => FairQueue.CostOf(commit.Rows, commit.Bytes);
 
     private bool HasLane((string Tenant, CommitMode Mode) party)
     {
@@ -91,6 +91,7 @@ internal sealed class CommitQueue(int lanes, int lanesOfTenant = 2)
         private readonly HashSet<string> _tenants = [];
         private readonly HashSet<long> _instances = [];
         private long _bytes;
+        private long _rows;
 
         public CommitMode Mode => mode;
 
@@ -107,6 +108,7 @@ internal sealed class CommitQueue(int lanes, int lanesOfTenant = 2)
             && (mode == CommitMode.Optimistic || Has(commit.Tenant))
             && Commits.Count < MaxBatchCommits
             && _bytes + commit.Bytes <= MaxBatchBytes
+            && FairQueue.CostOf(_rows + commit.Rows, 0) <= TransactionSize.Bound / 2
             && !_instances.Contains(commit.Instance);
 
         public void Add(PendingCommit commit)
@@ -114,6 +116,7 @@ internal sealed class CommitQueue(int lanes, int lanesOfTenant = 2)
             _instances.Add(commit.Instance);
             _tenants.Add(commit.Tenant);
             _bytes += commit.Bytes;
+            _rows += commit.Rows;
             Commits.Add(commit);
         }
     }

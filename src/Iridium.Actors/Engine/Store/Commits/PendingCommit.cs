@@ -12,6 +12,9 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
     /// </summary>
     private const long RowBytes = 200;
 
+    /// <summary>About how many entries a small program writes between two snapshots.</summary>
+    private const long SegmentRows = 512;
+
     public PendingCommit(ProgramCommit commit)
         : base(TaskCreationOptions.RunContinuationsAsynchronously)
     {
@@ -56,6 +59,16 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
 
     /// <summary>About how much it writes.</summary>
     public long Bytes { get; }
+
+    /// <summary>About how many rows it changes. A snapshot can prune a segment of the journal.</summary>
+    public long Rows =>
+        4
+        + Commit.Output.Count
+        + Commit.Results.Count
+        + Commit.Failures.Count
+        + Commit.CallWatches.Count
+        + 2 * (Commit.Runs.Count + Commit.AcceptedEvents.Count + Commit.SettledHostCalls.Count)
+        + Math.Min(Snapshot?.SequenceNr ?? 0, SegmentRows);
 
     /// <summary>The size of its failed runs, which stay until someone repairs or dismisses them.</summary>
     public long FailureBytes =>

@@ -63,6 +63,9 @@ internal static class DeletionLog
     /// <summary>The deletions in one archive, and the rows up to which imports add them.</summary>
     public const int MaxExported = 50_000;
 
+    /// <summary>Each page sorts the tenant's rows, so there are few.</summary>
+    private const int ExportPage = MaxExported / 5;
+
     /// <summary>Keeps the sweep's transactions short when many deletions expire together.</summary>
     private const int PageSize = 1024;
 
@@ -203,12 +206,25 @@ internal static class DeletionLog
                 SELECT 1 FROM iridium_origin o
                 WHERE o.tenant = {TenantTable.IdOf(tenant)} AND o.deployment IS NULL AND o.deleted_by = subject))
             UNION ALL SELECT NULL, expired_deletion, FALSE FROM iridium_tenant WHERE name = {tenant}
-            ORDER BY number DESC LIMIT {MaxExported}
             """;
-        IReadOnlyList<Deletion> latest = await database.QueryAsync<Deletion>(tenant, query).ConfigureAwait(false);
+        SqlText oldest = $"SELECT number FROM ({query}) d ORDER BY number DESC LIMIT 1 OFFSET {MaxExported - 1}";
+        long first = await database.FindAsync<long>(tenant, oldest).ConfigureAwait(false);
+        // A name that is deleted again gets a higher number, so only ascending pages cannot miss it.
+        var pages = Paging.ReadAllAsync<Deletion>(ExportPage, ReadAfter, default);
+        List<Deletion> latest = await pages.Reverse().ToListAsync().ConfigureAwait(false);
         List<Deletion> named = [.. latest.Take(MaxExported - 1).Where(one => one.Subject is not null)];
         long rest = latest.Except(named).Select(one => one.Number).DefaultIfEmpty().Max();
         return rest == 0 ? named : [new Deletion(Subject: null, rest, IsReplacement: false), .. named];
+
+        Task<IReadOnlyList<Deletion>> ReadAfter(Deletion? last) =>
+            database.QueryAsync<Deletion>(
+                tenant,
+                $"""
+                SELECT * FROM ({query}) d WHERE (number, COALESCE(subject, 0))
+                    > ({last?.Number ?? first}, {(last is null ? long.MinValue : last.Subject ?? 0)})
+                ORDER BY number, COALESCE(subject, 0) LIMIT {ExportPage}
+                """
+            );
     }
 
     /// <summary>Records an archive's deletions. Those for which the tenant has no room count for every name.</summary>

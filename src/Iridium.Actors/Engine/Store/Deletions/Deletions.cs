@@ -241,7 +241,7 @@ internal sealed class Deletions(SqlDatabase database)
             TenantTable.Lock(transaction, script.Tenant);
             DeploymentTable.Delete(transaction, script.Tenant, script.Record.Origin.Deployment);
             // The programs that it has started outlive its deployment, and so its pause.
-            PauseTable.Unpark(transaction, $"{script.Tenant}", script.Record.Origin.Deployment);
+            PauseTable.Unpark(transaction, script.Tenant);
         }
         foreach (string tenant in scripts.Select(script => script.Record.Id.Tenant).Distinct())
             Revisions.Advance(transaction, tenant);
@@ -291,6 +291,8 @@ internal sealed class Deletions(SqlDatabase database)
         List<SqlStatement> deletions = [];
         foreach (IGrouping<long, long> tenant in locked.Rows.GroupBy(one => one.Tenant, one => one.Instance))
         {
+            if (await transaction.ExecuteAsync(RunTable.DetachPage(tenant.Key, [.. tenant])) > 0)
+                return true;
             SqlText areOwned = $"tenant = {tenant.Key} AND instance IN {tenant.ToArray()}";
             deletions.AddRange(
                 DataTables.Select(table => transaction.Add(Db.DeletePage(table, areOwned, MaxPurgedRows)))

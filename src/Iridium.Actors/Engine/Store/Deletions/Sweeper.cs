@@ -97,6 +97,7 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
             new(Ended(ended), () => DeleteEndedAsync(ended)),
             new(ImportTable.Sweepable(), new ImportTable(store.Database).SweepAsync),
             new(MessageTable.Sweepable, store.Messages.SweepAsync),
+            new(PauseTable.Unparking, store.Pauses.ContinueUnparkingAsync),
             new(PauseTable.Sweepable(now), () => store.Pauses.SweepAsync(now)),
             new(FirstUpTo("iridium_tombstone", "instance", long.MaxValue), store.Deletions.PurgeAnyPageAsync),
             new(DeletionLog.Sweepable(names), () => DeletionLog.SweepAsync(store.Database, names)),
@@ -200,6 +201,7 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
         return store.Database.WriteIfAnyAsync(NodeTask.Housekeeping, "sweep", aged, async (transaction, page) =>
         {
             List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, page);
+            NoteChanges(programs);
             var histories = programs.ConvertAll(program =>
                 HistoryRetention.FindBounds(transaction, program.Instance, options.MaxHistoryBytes, cutoff)
             );
@@ -219,8 +221,16 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
                 transaction.Add($"UPDATE iridium_program SET oldest_at = {oldestAt} WHERE instance = {instance}");
                 if (!mayWait)
                     HistoryRetention.Prune(transaction, instance, history.Rows);
+                await transaction.FlushAsync();
+                if (transaction.Size!.IsFull)
+                {
+                    // The program may have more, so the next page begins with it.
+                    transaction.Add(
+                        $"UPDATE iridium_program SET oldest_at = {DateTimeOffset.UnixEpoch} WHERE instance = {instance}"
+                    );
+                    return true;
+                }
             }
-            NoteChanges(programs);
             return page.Length == Programs;
         });
     }

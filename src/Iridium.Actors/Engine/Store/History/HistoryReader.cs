@@ -15,8 +15,6 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
     /// </summary>
     private const long MaxUnpackedBytes = 128 << 20;
 
-    private sealed record Rows(List<(long, long)> Program, List<PackedEntry> Snapshots, List<PackedEntry> Entries);
-
     /// <summary>
     /// Reads what recovery needs, consistently. If the latest snapshot is corrupt, the previous one is used.
     /// </summary>
@@ -33,11 +31,13 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
             var found = await ReadAsync(program, isLatest, followsLatest, corrupt ?? 0).ConfigureAwait(false);
             if (found is not var (check, outputEnd))
                 return new StoredProgram(null, [], 0);
-            if (check.CorruptSnapshots is not [long sequenceNr])
+            if (check.CorruptSnapshots is not [.., long sequenceNr])
             {
                 if (!check.IsRecoverable)
                     throw Unrecoverable(instance, check);
-                StoredEntry? snapshot = check.Snapshots.SingleOrDefault()?.Unpack();
+                // The previous owner can have added a snapshot between two pages.
+                StoredEntry? snapshot = check.Snapshots.LastOrDefault()?.Unpack();
+                check.Entries.RemoveAll(entry => entry.SequenceNr <= snapshot?.SequenceNr);
                 return new StoredProgram(snapshot, check.Entries.ConvertAll(entry => entry.Unpack()), outputEnd);
             }
             logger.LogWarning(
@@ -98,7 +98,7 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
             """
         );
 
-    /// <summary>Reads and checks the snapshots and the entries that meet their conditions, in one round trip.</summary>
+    /// <summary>Reads and checks the snapshots and the entries that meet their conditions.</summary>
     /// <param name="known">A sequence number that is known to have been written.</param>
     /// <returns>Null if the program has been deleted.</returns>
     private async Task<(HistoryCheck Check, long OutputEnd)?> ReadAsync(
@@ -110,31 +110,22 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
     )
     {
         long instance = program.Instance;
-        SqlText ofProgram = $"WHERE {Owned.By(instance)}";
         SqlText ends = $"""
             SELECT {HistoryTables.Proven} AS proven, {OutputTable.End} AS output_end
             FROM iridium_program p WHERE instance = {instance}
             """;
-        SqlText snapshots = $"{HistoryTables.SelectSnapshots} {ofProgram} {ofSnapshots} ORDER BY sequence";
-        SqlText entries = $"{HistoryTables.SelectEntries} {ofProgram} {ofEntries} ORDER BY sequence";
-        Rows rows = await database
-            .ReadAsync(
-                program.Id.Tenant,
-                transaction => ValueTask.FromResult(Query(transaction)),
-                subject: instance,
-                operation
-            )
-            .ConfigureAwait(false);
-        return rows.Program is [var (proven, outputEnd)]
-            ? (new HistoryCheck(instance, rows.Snapshots, rows.Entries, Math.Max(proven, known)), outputEnd)
+        var pages = new HistoryPages(database, program.Id.Tenant, instance)
+        {
+            OfSnapshots = ofSnapshots,
+            OfEntries = ofEntries,
+        };
+        List<(long, long)> found = await pages.ReadAsync(ReadEnds, operation).ConfigureAwait(false);
+        return found is [var (proven, outputEnd)]
+            ? (new HistoryCheck(instance, pages.Snapshots, pages.Entries, Math.Max(proven, known)), outputEnd)
             : null;
 
-        Rows Query(SqlTransaction transaction) =>
-            new(
-                transaction.Add(ends, row => (row.Long("proven"), row.Long("output_end"))).Rows,
-                transaction.Add(snapshots, HistoryTables.Read).Rows,
-                transaction.Add(entries, HistoryTables.Read).Rows
-            );
+        ValueTask<List<(long, long)>> ReadEnds(SqlTransaction transaction) =>
+            new(transaction.Add(ends, row => (row.Long("proven"), row.Long("output_end"))).Rows);
     }
 
     private static InvalidDataException Unrecoverable(long instance, HistoryCheck check) =>

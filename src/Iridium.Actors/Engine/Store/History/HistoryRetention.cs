@@ -97,7 +97,8 @@ internal static class HistoryRetention
     }
 
     /// <summary>
-    /// Deletes the segments that begin before a time, even pinned ones, unless recovery or a waiting call needs them.
+    /// Deletes a page of the segments that begin before a time, even pinned ones, unless recovery or a waiting call
+    /// needs them.
     /// </summary>
     public static async ValueTask DropBeforeAsync(SqlTransaction transaction, long instance, DateTimeOffset cutoff)
     {
@@ -105,7 +106,8 @@ internal static class HistoryRetention
         long start = await transaction.FindAsync<long>(
             $"""
             SELECT (SELECT MIN(sequence) FROM iridium_snapshot WHERE {Owned.ByOuter}
-                AND sequence <= history_end AND (written_at >= {cutoff} OR sequence = history_end))
+                AND sequence <= history_end AND (written_at >= {cutoff} OR sequence = history_end
+                    OR sequence >= {EndOfPage($"FROM iridium_journal WHERE {Owned.By(instance)}")}))
             FROM iridium_program WHERE instance = {instance}
                 AND (EXISTS (SELECT 1 FROM iridium_snapshot WHERE {isOld})
                     OR EXISTS (SELECT 1 FROM iridium_journal WHERE {isOld}))
@@ -136,7 +138,7 @@ internal static class HistoryRetention
             """
         );
 
-    /// <summary>Deletes what precedes the history's new start, and tells the sweep when to look again.</summary>
+    /// <summary>Deletes a page of what precedes the new start, and tells the sweep when to look again.</summary>
     /// <param name="waiting">
     /// The bounds for the start of the oldest call that waits. A retry needs the history from there, so it is kept if
     /// it fits their size limit.
@@ -173,7 +175,16 @@ internal static class HistoryRetention
         );
         if (start == 0)
             return;
-        transaction.Add($"DELETE {oldEntries}");
-        transaction.Add($"DELETE {oldSnapshots}");
+        // Both statements find the same end, because the first changes no entry and keeps that snapshot.
+        SqlText end = $"""
+            (SELECT COALESCE(MIN(s.sequence), {start}) FROM iridium_snapshot s
+                WHERE {Owned.By(instance)} AND s.sequence >= {EndOfPage(oldEntries)})
+            """;
+        transaction.Add($"DELETE {oldSnapshots} AND sequence < {end}");
+        transaction.Add($"DELETE {oldEntries} AND sequence <= {end}");
     }
+
+    /// <summary>Returns where the first page of some entries ends. A deletion goes on to the next snapshot.</summary>
+    private static SqlText EndOfPage(SqlText entries) =>
+        $"((SELECT sequence {entries} ORDER BY sequence LIMIT 1) + {TransactionSize.PageRows:literal})";
 }

@@ -29,7 +29,7 @@ internal sealed class OutputTable(SqlDatabase database)
         if (!keepsLast)
             transaction.Add(SaveEnd(instance, $"{last.End}"));
         if (last.End > maxCharacters)
-            transaction.Add(Deletion(instance, last.End - maxCharacters));
+            transaction.Add(Deletion(instance, last.End - maxCharacters, TransactionSize.PageRows));
     }
 
     /// <summary>Returns when a commit's output begins; null if it has none.</summary>
@@ -62,10 +62,16 @@ internal sealed class OutputTable(SqlDatabase database)
             row => (row.Long("start_offset"), row.Time("written_at"))
         );
 
-    public static void DeleteUpTo(SqlTransaction transaction, long instance, long offset)
+    /// <param name="limit">The most chunks to delete, from the first on.</param>
+    public static void DeleteUpTo(
+        SqlTransaction transaction,
+        long instance,
+        long offset,
+        int limit = TransactionSize.PageRows
+    )
     {
         transaction.Add($"{SaveEnd(instance, End)} AND {End} BETWEEN output_end + 1 AND {offset}");
-        transaction.Add(Deletion(instance, offset));
+        transaction.Add(Deletion(instance, offset, limit));
     }
 
     /// <summary>
@@ -84,7 +90,7 @@ internal sealed class OutputTable(SqlDatabase database)
                         ELSE {offset} END {following} > {offset}
                     ORDER BY end_offset LIMIT 1)),
                 {long.MaxValue})
-            ORDER BY end_offset
+            ORDER BY end_offset LIMIT {TransactionSize.PageRows:literal}
             """,
             row => new OutputChunk(
                 row.Long("start_offset"),
@@ -101,6 +107,6 @@ internal sealed class OutputTable(SqlDatabase database)
             WHERE instance = {instance}
             """;
 
-    private static SqlText Deletion(long instance, long offset) =>
-        $"DELETE FROM iridium_output WHERE {Owned.By(instance)} AND end_offset <= {offset}";
+    private static SqlText Deletion(long instance, long offset, int limit) =>
+        Db.DeletePage("iridium_output", $"{Owned.By(instance)} AND end_offset <= {offset} ORDER BY end_offset", limit);
 }

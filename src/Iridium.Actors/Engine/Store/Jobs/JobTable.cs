@@ -39,8 +39,8 @@ internal sealed class JobTable(SqlDatabase database)
             $"tenant = {owner} AND kind <> 'delete_tenant'"
         );
 
-    public Task<JobRecord?> FindAsync(long id) =>
-        database.FindAsync(NodeTask.Administration, $"{Select} WHERE id = {id} AND {IsKept}", Read);
+    public Task<JobRecord?> FindAsync(SqlAccount account, long id) =>
+        database.FindAsync(account, $"{Select} WHERE id = {id} AND {IsKept}", Read);
 
     /// <summary>Reads the jobs of one <see cref="JobRecord.Owner"/>, the newest first.</summary>
     public Task<IReadOnlyList<JobRecord>> ListAsync(string? owner) =>

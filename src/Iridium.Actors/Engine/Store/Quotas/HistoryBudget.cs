@@ -39,13 +39,19 @@ internal sealed class HistoryBudget(SqlDatabase database, StorageScan scan)
                 .Select(one => one.Instance)
                 .OfType<long>();
             foreach (long[] some in programs.Distinct().Chunk(PageSize))
-                await database
-                    .DeleteAsync(NodeTask.Housekeeping, write => PruneAsync(write, some, cutoff))
-                    .ConfigureAwait(false);
+            {
+                while (
+                    await database
+                        .DeleteAsync(NodeTask.Housekeeping, write => PruneAsync(write, some, cutoff))
+                        .ConfigureAwait(false)
+                )
+                    continue;
+            }
         }
         await new Deletions(database).PurgeTenantAsync(NodeTask.Housekeeping, scan.Tenant).ConfigureAwait(false);
     }
 
+    /// <returns>Whether it has stopped after a page.</returns>
     private static async ValueTask<bool> PruneAsync(SqlTransaction transaction, long[] instances, DateTimeOffset cutoff)
     {
         List<LockedProgram> programs = await Deletions.LockAsync(transaction, instances);
@@ -69,9 +75,12 @@ internal sealed class HistoryBudget(SqlDatabase database, StorageScan scan)
             );
             if (program.Record.OpenFailures == 0)
                 await HistoryRetention.DropBeforeAsync(transaction, program.Instance, cutoff);
+            await transaction.FlushAsync();
+            if (transaction.Size!.IsFull)
+                return true;
         }
         Deletions.Delete(transaction, programs.FindAll(program => ended.Contains(program.Instance)));
-        return true;
+        return false;
     }
 
     /// <returns>The first millisecond since 1970 whose history of one kind stays; null if all does.</returns>

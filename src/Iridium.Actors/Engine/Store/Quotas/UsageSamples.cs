@@ -67,13 +67,27 @@ internal sealed class UsageSamples(SqlDatabase database)
                 GROUP BY 1, 2
                 UNION ALL SELECT t.name, {current}, {Gains}, 0 FROM iridium_tenant t WHERE {owned}
                 """;
-            List<Gained> gains = transaction.Add<Gained>(query).Rows;
+            // A row for each tenant and interval would be too many.
+            SqlText sums = $"""
+                CAST(SUM(calls) AS BIGINT) AS calls, CAST(SUM(fuel) AS BIGINT) AS fuel,
+                CAST(SUM(stored_bytes) AS BIGINT) AS stored_bytes, CAST(SUM(failures) AS BIGINT) AS failures FROM gains
+                """;
+            SqlText totals = $"""
+                WITH gains AS ({query}) SELECT '' AS tenant, "index", {sums} GROUP BY "index"
+                UNION ALL SELECT * FROM (SELECT tenant, 0, {sums} GROUP BY tenant
+                    HAVING SUM(calls + fuel + failures) > 0
+                    ORDER BY failures DESC, calls DESC, tenant LIMIT {MaxTenants:literal}) busiest
+                """;
+            List<Gained> rows = transaction.Add<Gained>(totals).Rows;
             SqlText stored = $"SELECT CAST(SUM(t.stored_bytes) AS BIGINT) FROM iridium_tenant t WHERE {owned}";
             long storedBytes = await transaction.FindAsync<long>(stored);
+            List<Gained> gains = rows.FindAll(row => row.Tenant is "");
+            var busiest = rows.Except(gains)
+                .Select(row => new TenantActivity(row.Tenant, row.Calls, row.Fuel, row.Failures));
             return new UsageHistory
             {
                 Intervals = [.. ToIntervals(gains, IndexOf(since, interval), current, interval, storedBytes).Reverse()],
-                Tenants = [.. Rank(ToTenants(gains)).Take(MaxTenants)],
+                Tenants = [.. Rank(busiest)],
             };
         });
 
@@ -142,17 +156,6 @@ internal sealed class UsageSamples(SqlDatabase database)
             storedBytes -= parts.Sum(part => part.StoredBytes);
         }
     }
-
-    private static IEnumerable<TenantActivity> ToTenants(List<Gained> gains) =>
-        gains
-            .GroupBy(gain => gain.Tenant)
-            .Select(parts => new TenantActivity(
-                parts.Key,
-                parts.Sum(part => part.Calls),
-                parts.Sum(part => part.Fuel),
-                parts.Sum(part => part.Failures)
-            ))
-            .Where(tenant => tenant.Calls + tenant.Fuel + tenant.Failures > 0);
 
     /// <returns>The ids of the tenants. One that is locked is left for the next minute.</returns>
     private static async ValueTask<long[]> SampleAsync(SqlTransaction transaction, long after, DateTimeOffset end)

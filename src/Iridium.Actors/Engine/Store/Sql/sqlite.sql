@@ -92,6 +92,7 @@ CREATE TABLE iridium_tenant (
     is_importing BOOLEAN NOT NULL DEFAULT FALSE,   -- An import is writing its rows, and no reader sees them.
     is_provisional BOOLEAN NOT NULL DEFAULT FALSE, -- Only that import has asked for it.
     stamp INTEGER NOT NULL DEFAULT 0,       -- Random. It changes whenever its subscribers may have.
+    is_unparking BOOLEAN NOT NULL DEFAULT FALSE,   -- A pause has ended, and some of its programs are still parked.
     max_stored_bytes INTEGER,
     max_history_bytes INTEGER,
     max_program_memory_bytes INTEGER,
@@ -116,6 +117,7 @@ CREATE TABLE iridium_tenant (
     sampled_stored_bytes INTEGER NOT NULL DEFAULT 0,
     CHECK ((name IS NULL) = (deleted_by IS NOT NULL))
 );
+CREATE INDEX iridium_tenant_unparking ON iridium_tenant (id) WHERE is_unparking;
 
 -- A tenant's usage is the sum of its rows. A transaction adds to a slot that no other holds, and so never waits.
 CREATE TABLE iridium_usage (

@@ -67,7 +67,7 @@ internal sealed class TenantTable(SqlDatabase database)
     );
 
     public Task<TenantDescription?> FindAsync(string tenant) =>
-        database.FindAsync(NodeTask.Settings, $"{Select} WHERE name = {tenant} AND NOT is_provisional", Read);
+        database.FindAsync(NodeTask.Administration, $"{Select} WHERE name = {tenant} AND NOT is_provisional", Read);
 
     public Task<IReadOnlyList<TenantDescription>> ListAsync(string? after, int limit) =>
         database.QueryAsync(
@@ -164,7 +164,7 @@ internal sealed class TenantTable(SqlDatabase database)
     /// <summary>Returns the rows of a tenant's usage. A deployment can have several.</summary>
     public Task<IReadOnlyList<DeploymentUsage>> ListUsageAsync(string tenant) =>
         database.QueryAsync(
-            NodeTask.Settings,
+            NodeTask.Administration,
             $"SELECT deployment, calls, fuel FROM iridium_usage WHERE tenant = {RowOf(tenant)}",
             row => new DeploymentUsage(row.Text("deployment"), row.Long("calls"), row.Long("fuel"))
         );
@@ -173,8 +173,6 @@ internal sealed class TenantTable(SqlDatabase database)
     public Task UpdateAsync(string tenant, TenantChange change) =>
         database.WriteAsync(NodeTask.Settings, "tenant", async transaction =>
         {
-            if (change.IsSuspended == false)
-                PauseTable.Unpark(transaction, IdOf(tenant), deployment: null);
             long id = await CreateAndLockAsync(transaction, tenant);
             if (change.IsSuspended is { } value)
                 new PauseTable(database).SetSuspended(transaction, id, value);

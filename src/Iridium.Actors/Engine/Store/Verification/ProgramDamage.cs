@@ -57,7 +57,7 @@ internal sealed class ProgramDamage(ProgramRows rows, List<ResultRow> corruptRes
         if (_history.IsRecoverable)
             DiscardDamagedHistory(transaction);
         if (_lastCorruptOutput is not null)
-            OutputTable.DeleteUpTo(transaction, _instance, _lastCorruptOutput.EndOffset);
+            OutputTable.DeleteUpTo(transaction, _instance, _lastCorruptOutput.EndOffset, limit: int.MaxValue);
         foreach (ResultRow result in corruptResults)
         {
             var failure = ResultRow.Of(_instance, result.Key, result.ExpiresAt, CallResult.Corrupt().ToByteArray());

@@ -36,15 +36,17 @@ internal sealed record ProgramRows(ProgramRecord Program, long ProvenSequence, l
 /// </summary>
 internal sealed class ProgramScanner(SqlDatabase database, SqlAccount account)
 {
-    /// <summary>An expression over a row of <c>iridium_program</c>: the actual size of its data.</summary>
-    private static readonly SqlText ActualBytes = SqlText.Join(
+    /// <summary>An expression over a row of <c>iridium_program</c>: the cost of reading its data.</summary>
+    private static readonly SqlText Cost = SqlText.Join(
         " + ",
         StoreTable
             .All.Where(table => table.IsPartOfProgram)
             .Select(
                 SqlText (table) =>
                     $"""
-                        (SELECT CAST(COALESCE(SUM({StoreTable.Expand(table.Size)}), 0) AS BIGINT)
+                        (SELECT CAST(COALESCE(SUM({FairQueue.CostOf(rows: 1, 0):literal} + {StoreTable.Expand(
+                            table.Size
+                        )}), 0) AS BIGINT)
                             FROM {SqlText.Raw(table.Name)} r WHERE {Owned.ByOuter})
                         """
             )
@@ -56,6 +58,9 @@ internal sealed class ProgramScanner(SqlDatabase database, SqlAccount account)
     /// <summary>Bounds the sizes that are read to decide how many results fit into the next batch.</summary>
     private const int ResultPage = 2000;
 
+    /// <summary>A chunk can have 24 KiB.</summary>
+    private const int OutputPage = 256;
+
     /// <summary>Reads those of one tenant's programs that still exist, in the order given.</summary>
     public async IAsyncEnumerable<ProgramRows> ReadAsync(
         long[] instances,
@@ -65,7 +70,7 @@ internal sealed class ProgramScanner(SqlDatabase database, SqlAccount account)
         IReadOnlyList<(long Instance, long Bytes)> found = await database
             .QueryAsync(
                 account,
-                $"SELECT instance, {ActualBytes} AS bytes FROM iridium_program WHERE instance IN {instances}",
+                $"SELECT instance, {Cost} AS bytes FROM iridium_program WHERE instance IN {instances}",
                 row => (row.Long("instance"), row.Long("bytes"))
             )
             .ConfigureAwait(false);
@@ -75,10 +80,11 @@ internal sealed class ProgramScanner(SqlDatabase database, SqlAccount account)
             cancellationToken.ThrowIfCancellationRequested();
             int count = CountFitting(instances.Skip(start).Select(instance => sizes.GetValueOrDefault(instance)));
             long[] batch = instances[start..(start + count)];
-            bool readsResults = sizes.GetValueOrDefault(batch[0]) <= MaxBatchBytes;
-            Dictionary<long, ProgramRows> programs = await database
-                .ReadAsync(account, transaction => ReadBatchAsync(transaction, batch, readsResults))
-                .ConfigureAwait(false);
+            Task<Dictionary<long, ProgramRows>> reading =
+                sizes.GetValueOrDefault(batch[0]) <= MaxBatchBytes
+                    ? database.ReadAsync(account, transaction => ReadBatchAsync(transaction, batch, readsData: true))
+                    : ReadLargeAsync(batch[0]);
+            Dictionary<long, ProgramRows> programs = await reading.ConfigureAwait(false);
             foreach (long instance in batch.Where(programs.ContainsKey))
                 yield return programs[instance];
             start += count;
@@ -113,6 +119,36 @@ internal sealed class ProgramScanner(SqlDatabase database, SqlAccount account)
         }
     }
 
+    /// <summary>Reads a program's history and output in pages, and none of its results.</summary>
+    private async Task<Dictionary<long, ProgramRows>> ReadLargeAsync(long instance)
+    {
+        var history = new HistoryPages(database, account, instance);
+        Dictionary<long, ProgramRows> found = await history
+            .ReadAsync(transaction => ReadBatchAsync(transaction, [instance], readsData: false), nameof(ReadAsync))
+            .ConfigureAwait(false);
+        if (!found.TryGetValue(instance, out ProgramRows? rows))
+            return found;
+        rows.Snapshots.AddRange(history.Snapshots);
+        rows.Entries.AddRange(history.Entries);
+        // Output is removed from its start, so only pages that are read from its end leave no gap.
+        await foreach (
+            OutputRow chunk in Paging.ReadAllAsync<OutputRow>(OutputPage, ReadBefore, default).ConfigureAwait(false)
+        )
+            rows.Output.Add(chunk);
+        rows.Output.Reverse();
+        return found;
+
+        Task<IReadOnlyList<OutputRow>> ReadBefore(OutputRow? later) =>
+            database.QueryAsync<OutputRow>(
+                account,
+                $"""
+                SELECT {OutputRow.Columns} FROM iridium_output
+                WHERE {Owned.By(instance)} AND end_offset < {later?.EndOffset ?? rows.OutputEnd + 1}
+                ORDER BY end_offset DESC LIMIT {OutputPage}
+                """
+            );
+    }
+
     /// <summary>Returns how many of the first items fit in a batch, which is at least one.</summary>
     private static int CountFitting(IEnumerable<long> sizes)
     {
@@ -145,7 +181,7 @@ internal sealed class ProgramScanner(SqlDatabase database, SqlAccount account)
     private static async ValueTask<Dictionary<long, ProgramRows>> ReadBatchAsync(
         SqlTransaction transaction,
         long[] instances,
-        bool readsResults
+        bool readsData
     )
     {
         var programs = (await ReadCatalogAsync(transaction, instances)).ToDictionary(rows => rows.Program.Instance);
@@ -157,16 +193,6 @@ internal sealed class ProgramScanner(SqlDatabase database, SqlAccount account)
             FROM iridium_program p CROSS JOIN iridium_inbox n {Db.Index("iridium_inbox_target")}
             WHERE p.instance IN {found} AND n.tenant = p.tenant AND n.target = p.name AND n.kind <> 'health'
             """;
-        SqlText ordered = $"WHERE {areOwned} ORDER BY instance";
-        Collect($"{HistoryTables.SelectEntries} {ordered}, sequence", (rows, row) =>
-            rows.Entries.Add(HistoryTables.Read(row))
-        );
-        Collect($"{HistoryTables.SelectSnapshots} {ordered}, sequence", (rows, row) =>
-            rows.Snapshots.Add(HistoryTables.Read(row) with { PinnedAfter = row.LongOrNull("pinned_after") })
-        );
-        Collect($"SELECT instance, {OutputRow.Columns} FROM iridium_output {ordered}, end_offset", (rows, row) =>
-            rows.Output.Add(row.As<OutputRow>())
-        );
         Collect(
             $"""
             SELECT p.instance, {Notices.Columns}, n.state <> 'waiting' AS is_due {notices}
@@ -182,14 +208,23 @@ internal sealed class ProgramScanner(SqlDatabase database, SqlAccount account)
         Collect($"SELECT instance {pending} AND is_settled = FALSE UNION {limited}", (rows, _) =>
             rows.HasPendingCalls = true
         );
-        if (readsResults)
-        {
-            foreach (ProgramRows rows in programs.Values)
-                rows.Results = [];
-            Collect($"SELECT instance, {ResultRow.Columns} FROM iridium_call {ordered}, key", (rows, row) =>
-                rows.Results!.Add(ResultRow.Read(row))
-            );
-        }
+        if (!readsData)
+            return programs;
+        SqlText ordered = $"WHERE {areOwned} ORDER BY instance";
+        Collect($"{HistoryTables.SelectEntries} {ordered}, sequence", (rows, row) =>
+            rows.Entries.Add(HistoryTables.Read(row))
+        );
+        Collect($"{HistoryTables.SelectSnapshots} {ordered}, sequence", (rows, row) =>
+            rows.Snapshots.Add(HistoryTables.Read(row) with { PinnedAfter = row.LongOrNull("pinned_after") })
+        );
+        Collect($"SELECT instance, {OutputRow.Columns} FROM iridium_output {ordered}, end_offset", (rows, row) =>
+            rows.Output.Add(row.As<OutputRow>())
+        );
+        foreach (ProgramRows rows in programs.Values)
+            rows.Results = [];
+        Collect($"SELECT instance, {ResultRow.Columns} FROM iridium_call {ordered}, key", (rows, row) =>
+            rows.Results!.Add(ResultRow.Read(row))
+        );
         return programs;
 
         void Collect(SqlText sql, Action<ProgramRows, SqlRow> add) => transaction.Add(sql, row =>
