@@ -9,6 +9,24 @@ internal sealed class FairSemaphore<TParty>(int permits = int.MaxValue, int perm
     private readonly Lock _lock = new();
     private readonly FairQueue<TParty, TaskCompletionSource> _queue = new(permitsOfParty);
 
+    /// <summary>Says whether a party that holds so many permits gets another although none is free.</summary>
+    /// <remarks>It runs under the semaphore's lock, so it must take no other.</remarks>
+    public Func<TParty, int, bool>? MayExceed { get; init; }
+
+    public bool HasRoom => _queue.InFlight < permits;
+
+    public int Waiting => _queue.Count;
+
+    /// <summary>Changes the number of permits. Those that are held stay valid.</summary>
+    public void Resize(int count)
+    {
+        lock (_lock)
+        {
+            permits = count;
+            Grant();
+        }
+    }
+
     /// <summary>Waits for a permit, which costs as much as a row. The caller must dispose it once.</summary>
     public async ValueTask<Permit> TakeAsync(TParty party, CancellationToken cancellationToken = default)
     {
@@ -38,8 +56,10 @@ internal sealed class FairSemaphore<TParty>(int permits = int.MaxValue, int perm
 
     private void Grant()
     {
-        while (_queue.InFlight < permits && _queue.Take() is { } turn)
+        while ((HasRoom || MayExceed is not null) && _queue.Take(MayStart) is { } turn)
             turn.Item.SetResult();
+
+        bool MayStart(TParty party, TaskCompletionSource _) => HasRoom || MayExceed!(party, _queue.InFlightOf(party));
     }
 
     public readonly struct Permit(FairSemaphore<TParty> owner, TParty party) : IDisposable

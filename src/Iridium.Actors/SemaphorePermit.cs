@@ -12,8 +12,5 @@ internal readonly struct SemaphorePermit(SemaphoreSlim semaphore) : IDisposable
         return new SemaphorePermit(semaphore);
     }
 
-    /// <returns>Null if it would have to wait.</returns>
-    public static SemaphorePermit? TryTake(SemaphoreSlim semaphore) => semaphore.Wait(0) ? new(semaphore) : null;
-
     public void Dispose() => semaphore.Release();
 }

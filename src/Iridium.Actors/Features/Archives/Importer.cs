@@ -112,7 +112,7 @@ internal sealed class Importer(
         using LargeRecordGate.Permit? permit =
             length < LargeRecordGate.MinBytes
                 ? null
-                : await LargeRecords.EnterAsync(cancellationToken).ConfigureAwait(false);
+                : await LargeRecords.EnterAsync(tenant, cancellationToken).ConfigureAwait(false);
         ArchiveRecord? record = permit is null
             ? await reader.ReadAsync(cancellationToken).ConfigureAwait(false)
             : await ReadWithPermitAsync(reader, permit, cancellationToken).ConfigureAwait(false);

@@ -12,28 +12,27 @@ internal sealed class LargeRecordGate
     /// <summary>How long a slow client can keep the other imports waiting.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);
 
-    private readonly SemaphoreSlim _free = new(1);
+    private readonly FairSemaphore<string> _free = new(permits: 1);
     private volatile Permit? _current;
 
-    public async Task<Permit> EnterAsync(CancellationToken cancellationToken)
+    public async Task<Permit> EnterAsync(string tenant, CancellationToken cancellationToken)
     {
-        Task entered = _free.WaitAsync(cancellationToken);
+        Task<FairSemaphore<string>.Permit> entered = _free.TakeAsync(tenant, cancellationToken).AsTask();
         while (!entered.IsCompleted)
         {
             Permit? holder = _current;
-            await entered
+            await ((Task)entered)
                 .WaitAsync(MaxWait, CancellationToken.None)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!entered.IsCompleted)
                 holder?.Revoke();
         }
-        await entered.ConfigureAwait(false);
-        var permit = new Permit(_free);
+        var permit = new Permit(await entered.ConfigureAwait(false));
         _current = permit;
         return permit;
     }
 
-    public sealed class Permit(SemaphoreSlim free) : IDisposable
+    public sealed class Permit(FairSemaphore<string>.Permit turn) : IDisposable
     {
         // It has no timer, so it need not be disposed, and can be cancelled after its release.
         private readonly CancellationTokenSource _revoked = new();
@@ -43,6 +42,6 @@ internal sealed class LargeRecordGate
 
         public void Revoke() => _ = _revoked.CancelAsync();
 
-        public void Dispose() => free.Release();
+        public void Dispose() => turn.Dispose();
     }
 }

@@ -17,9 +17,7 @@ internal sealed class NameLookups(Func<string, IPAddress[]> resolve)
     /// <summary>The threads that any tenant can take. While they are all blocked, each tenant has only one.</summary>
     public const int MaxShared = 128;
 
-    private readonly SemaphoreSlim _shared = new(MaxShared);
-    private readonly FairSemaphore<string> _reserved = new(permitsOfParty: 1);
-    private readonly FairSemaphore<string> _ofTenant = new(permitsOfParty: MaxPerTenant);
+    private readonly FairSemaphore<string> _threads = new(MaxShared, MaxPerTenant) { MayExceed = (_, own) => own == 0 };
 
     /// <summary>Many requests to one slow name must leave room for the tenant's other names.</summary>
     private readonly FairSemaphore<string> _ofName = new(permitsOfParty: MaxPerTenant / 2);
@@ -38,10 +36,7 @@ internal sealed class NameLookups(Func<string, IPAddress[]> resolve)
     private async Task<IPAddress[]> LookUpAsync(string tenant, string host, CancellationToken cancellationToken)
     {
         using var ofName = await _ofName.TakeAsync($"{tenant}/{host}", cancellationToken).ConfigureAwait(false);
-        using var ofTenant = await _ofTenant.TakeAsync(tenant, cancellationToken).ConfigureAwait(false);
-        // Nobody waits for a shared thread, or a few tenants with silent servers would hold up all others.
-        using IDisposable thread = SemaphorePermit.TryTake(_shared)
-            ?? (IDisposable)await _reserved.TakeAsync(tenant, cancellationToken).ConfigureAwait(false);
+        using var thread = await _threads.TakeAsync(tenant, cancellationToken).ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
         try
         {

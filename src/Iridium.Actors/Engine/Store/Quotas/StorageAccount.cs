@@ -20,7 +20,7 @@ namespace Iridium.Actors.Engine.Store;
 /// </para>
 /// <para>A tenant far below its limit to which this node adds little has no timer, and is not counted.</para>
 /// </remarks>
-internal sealed class StorageAccount(string tenant, SqlDatabase database, SemaphoreSlim scans, ILogger logger)
+internal sealed class StorageAccount(string tenant, SqlDatabase database, FairSemaphore<string> scans, ILogger logger)
 {
     /// <summary>Keeps a tiny limit, or an event now and then, from having every commit counted.</summary>
     private const long MinShareBytes = 64 << 10;

@@ -13,7 +13,7 @@ internal sealed class StorageMeter(SqlDatabase database, ILogger logger)
     private readonly Lock _gate = new();
     private TimeSpan _nextRoutineAt;
     private readonly ConcurrentDictionary<string, StorageAccount> _accounts = [];
-    private readonly SemaphoreSlim _scans = new(1);
+    private readonly FairSemaphore<string> _scans = new(permits: 1);
 
     /// <inheritdoc cref="StoreOptions.MaxEventIds"/>
     public int MaxEventIds { get; set; } = new StoreOptions().MaxEventIds;

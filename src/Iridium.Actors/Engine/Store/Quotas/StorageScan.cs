@@ -22,7 +22,7 @@ internal sealed record StoredPortion(
 /// throughout the scan is measured once. One that is added or deleted meanwhile may or may not be.
 /// </remarks>
 /// <param name="permits">Keeps the scans of all tenants to one of the store's readers.</param>
-internal sealed class StorageScan(SqlDatabase database, SemaphoreSlim permits, long tenant, string name)
+internal sealed class StorageScan(SqlDatabase database, FairSemaphore<string> permits, long tenant, string name)
 {
     private const int PageSize = 256;
 
@@ -111,7 +111,7 @@ internal sealed class StorageScan(SqlDatabase database, SemaphoreSlim permits, l
 
     private async Task<T> MeasureAsync<T>(Func<SqlTransaction, ValueTask<T>> body)
     {
-        using var permit = await SemaphorePermit.TakeAsync(permits, default).ConfigureAwait(false);
+        using var permit = await permits.TakeAsync(name).ConfigureAwait(false);
         return await database.ReadAsync(NodeTask.Housekeeping, body).ConfigureAwait(false);
     }
 
