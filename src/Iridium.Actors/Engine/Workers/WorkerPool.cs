@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Iridium.Actors.Engine.Diagnostics;
 using Iridium.Runtime;
@@ -56,7 +57,7 @@ internal sealed class WorkerPool(
 
     private readonly WorkerPolicy _policy = new(options.MaxWorkers, maxBytes, maxStarts: environment.Cores);
     private readonly Lock _lock = new();
-    private readonly Dictionary<WorkerKey, Entry> _current = [];
+    private readonly ConcurrentDictionary<WorkerKey, Entry> _current = [];
     private readonly Dictionary<Worker, Entry> _all = [];
     private readonly Dictionary<WorkerKey, Deaths> _deaths = [];
 
@@ -85,6 +86,10 @@ internal sealed class WorkerPool(
     }
 
     public IsolationOptions Options => options;
+
+    /// <remarks>Its queue of workers is long enough to keep all cores busy with starts.</remarks>
+    public IntakeGate Intake =>
+        LazyInitializer.EnsureInitialized(ref field, () => new(16 * environment.Cores, HasWorker, environment.Time));
 
     public WorkerLauncher Launcher { get; } = new(options.WorkerPath, logger);
 
@@ -146,11 +151,7 @@ internal sealed class WorkerPool(
     }
 
     /// <summary>Returns whether a key's worker is in the queue.</summary>
-    public bool IsWaiting(WorkerKey key)
-    {
-        lock (_lock)
-            return _current.GetValueOrDefault(key) is { Phase: WorkerPhase.Waiting };
-    }
+    public bool IsWaiting(WorkerKey key) => _current.GetValueOrDefault(key) is { Phase: WorkerPhase.Waiting };
 
     /// <summary>
     /// Gives a tenant's dedicated workers no further users, because its name may be given to someone else.
@@ -323,6 +324,8 @@ internal sealed class WorkerPool(
             IsNative = HasNative && !_neededJitAt.ContainsKey(key),
         }.Within(_addressSpaceLimit);
 
+    private bool HasWorker(WorkerKey key) => _current.GetValueOrDefault(key) is { Phase: not WorkerPhase.Waiting };
+
     private bool IsNative(Entry entry) => entry.Settings is { IsNative: true } && HasNative;
 
     /// <summary>Gives a key managed workers from now on.</summary>
@@ -430,6 +433,8 @@ internal sealed class WorkerPool(
     {
         Telemetry.WaitingWorkers.Add(waiting.Length - _waiting);
         _waiting = waiting.Length;
+        // Fewer events would not help a worker that waits because its predecessors have crashed.
+        Intake.Update(waiting.Count(entry => entry.Since <= now));
         WaitingUsers = waiting.Sum(entry => entry.Users.Count);
         long longest = waiting.Select(entry => now - entry.Since).DefaultIfEmpty().Max();
         if (longest < 3 * WorkerPolicy.TurnMilliseconds || now < _nextWarningAt)
@@ -516,7 +521,7 @@ internal sealed class WorkerPool(
     {
         entry.IsRetired = true;
         if (entry.Worker.Key is { } key && _current.GetValueOrDefault(key) == entry)
-            _current.Remove(key);
+            _current.TryRemove(key, out _);
     }
 
     private void Maintain(Entry entry, long now)

@@ -6,6 +6,7 @@ using Iridium.Actors.Engine.Diagnostics;
 using Iridium.Actors.Engine.Node;
 using Iridium.Actors.Engine.Protocol;
 using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Workers;
 using Iridium.Actors.Features.Pauses;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
@@ -49,6 +50,10 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
         {
             refusal = ExceptionDispatchInfo.Capture(failure);
         }
+        WorkerKey worker = node.Tenants[tenant].ProgramsWorker;
+        using IDisposable? place = await node
+            .Workers.Intake.EnterAsync(worker, cancellationToken)
+            .ConfigureAwait(false);
         var publications = node.Publisher.PublishAllAsync(
             tenant,
             [.. admitted.Select(one => one.Event)],
