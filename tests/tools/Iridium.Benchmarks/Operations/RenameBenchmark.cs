@@ -23,6 +23,8 @@ internal sealed class RenameBenchmark : IBenchmark
         );
         Deploy("sync");
         Publish("failed", -1).Wait();
+        while (node.Client.Runs.ListAsync(new(1, Status: RunStatus.Failed), default).Result.Length == 0)
+            Thread.Sleep(50);
         var publishers = new ParallelOptions { MaxDegreeOfParallelism = 256 };
         Parallel.ForAsync(0, count, publishers, async (number, _) => await Publish("failed", number)).Wait();
 
