@@ -16,7 +16,8 @@ internal static class Steps
         Delivery? first = state.Waiting.FirstOrDefault(one => one.IsInLine || InInstance(state, one).Any());
 
         // An event creates its instance before its handler starts, so a discard or a deploy can come in between.
-        if (first is not null && state.Instance is null)
+        // One that was on its way during a deploy does so even if its handler has become plain.
+        if ((first is not null || state.Waiting.Any(one => one.IsStale)) && state.Instance is null)
             yield return new(state with { Instance = state.Ready }, IsRequired: false);
         foreach (Step step in state.Waiting.SelectMany(one => Deliver(state, one, first)))
             yield return step;
