@@ -32,10 +32,10 @@ internal sealed record BenchmarkOptions(string Verb, int Rounds, bool NdJson, st
     /// <summary>The CPython to compare with; null to search the path.</summary>
     public string? Python { get; init; }
 
-    /// <summary>The <c>iridium</c> executable for cold runs; null for <c>scripts/iridium</c>.</summary>
+    /// <summary>The <c>iridium</c> executable; null for the benchmark's default.</summary>
     public string? Tool { get; init; }
 
-    /// <summary>The <c>iridium</c> executable of another build, whose workers start in turns with ours.</summary>
+    /// <summary>The <c>iridium</c> executable of another build, which runs in turns with ours.</summary>
     public string? Baseline { get; init; }
 
     /// <summary>
@@ -46,8 +46,10 @@ internal sealed record BenchmarkOptions(string Verb, int Rounds, bool NdJson, st
     /// <summary>The module whose instances <c>creation</c> times.</summary>
     public string? Script { get; init; }
 
-    /// <summary>How long <c>soak</c> runs.</summary>
-    public int Minutes { get; init; } = 120;
+    /// <summary>How long a soak runs, and each load of tenants in <c>automations</c>; null for the default.</summary>
+    public int? Minutes { get; init; }
+
+    public int SoakMinutes => Minutes ?? 120;
 
     public int Scaled(int count) => Math.Max(1, (int)(count * Scale));
 

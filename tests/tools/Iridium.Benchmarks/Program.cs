@@ -30,6 +30,7 @@ if (options is null || chosen is null)
     );
     Console.Error.WriteLine("       for palladium: [--cpu-time] [--python PATH] [--tool PATH] [--operations FILE]");
     Console.Error.WriteLine("       for workers --filter start: [--baseline PATH]");
+    Console.Error.WriteLine("       for automations: [--minutes N] [--tool PATH] [--baseline PATH]");
     foreach (IBenchmark benchmark in benchmarks)
         Console.Error.WriteLine($"  {benchmark.Verb, -13} {benchmark.Summary}");
     return 2;

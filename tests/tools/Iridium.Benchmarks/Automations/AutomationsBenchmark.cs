@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Iridium.Benchmarks.Automations;
 
 /// <summary>
@@ -13,26 +11,51 @@ internal sealed class AutomationsBenchmark : IBenchmark
 
     public string Verb => "automations";
 
-    public string Summary => "events beside DBOS and Graphile Worker: --filter baselines, tenants or application";
+    public string Summary =>
+        "events of tenants: --filter baselines, single, tenants, restart, tenfold, idle or application";
 
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
         using var testbed = new Testbed();
-        IEnumerable<Figure> figures = options.Wants("baselines") ? Baselines(testbed, options) : [];
-        IEnumerable<int> counts = ((int[])[10, 300, 2000]).Where(count => options.Wants($"{count} tenants"));
-        figures = figures.Concat(counts.SelectMany(count => Tenants(testbed, options, count)));
-        foreach (int nodes in ((int[])[1, 3]).Where(count => options.Wants($"application on {count}")))
-            figures = figures.Concat(Application(testbed, options, nodes));
-        foreach (Figure figure in figures)
+        string tool = options.Tool ?? Testbed.Installed("tool/iridium");
+        Loads ours = new(testbed, options, tool);
+        Loads? other = options.Baseline is { } baseline ? new(testbed, options, baseline) : null;
+        (string Name, Func<IEnumerable<Figure>> Run)[] parts =
+        [
+            ("baselines", () => Baselines(testbed, options, tool)),
+            ("single events", () => InTurns(loads => loads.SingleEvents())),
+            ("10 tenants", () => InTurns(loads => loads.Tenants(10))),
+            ("300 tenants", () => InTurns(loads => loads.Tenants(300))),
+            ("2000 tenants", () => InTurns(loads => loads.Tenants(2000))),
+            ("restart", () => InTurns(loads => loads.Restart())),
+            ("tenfold", () => InTurns(loads => loads.Tenfold())),
+            ("idle tool", () => Idle("the tool", testbed.StartTool(tool), testbed, options)),
+            ("idle template", () => Idle("the template", testbed.StartTemplate(), testbed, options)),
+            ("application on 1", () => Application(testbed, options, nodes: 1)),
+            ("application on 3", () => Application(testbed, options, nodes: 3)),
+        ];
+        foreach (Figure figure in parts.Where(part => options.Wants(part.Name)).SelectMany(part => part.Run()))
             yield return figure;
         yield return Once("requests that a handler has repeated", "requests", testbed.Receiver.Repeats);
+
+        IEnumerable<Figure> InTurns(Func<Loads, IEnumerable<Figure>> run) =>
+            other is null ? run(ours) : Compare(run(ours), "the other build", [.. run(other)]);
     }
 
-    private static IEnumerable<Figure> Baselines(Testbed testbed, BenchmarkOptions options)
+    private static IEnumerable<Figure> Compare(IEnumerable<Figure> ours, string baseline, Figure[] theirs) =>
+        ours.Select(figure =>
+            figure with
+            {
+                Baseline = baseline,
+                BaselineMedian = Array.Find(theirs, one => (one.Name, one.Unit) == (figure.Name, figure.Unit))?.Median,
+            }
+        );
+
+    private static IEnumerable<Figure> Baselines(Testbed testbed, BenchmarkOptions options, string tool)
     {
         Automation plain = new(0, Automation.Plain);
         Automation perSubject = new(0, Automation.PerSubject);
-        using Contender node = testbed.StartTool();
+        using Contender node = testbed.StartTool(tool);
         node.Deploy(plain, perSubject);
         int first = options.Scaled(FirstSeconds);
         yield return Once($"plain handler, first {first} s", "events/s", node.Saturate(first, plain));
@@ -61,14 +84,11 @@ internal sealed class AutomationsBenchmark : IBenchmark
         Task passivated = Task.Delay(TimeSpan.FromSeconds(options.Scaled(33)));
         Figure[][] theirs = [.. baselines.Select(Steady)];
         passivated.Wait();
-        foreach (Figure ours in Steady(node))
+        Figure[] ours = Steady(node);
+        foreach ((Contender baseline, Figure[] figures) in baselines.Zip(theirs))
         {
-            foreach ((Contender baseline, Figure[] figures) in baselines.Zip(theirs))
-                yield return ours with
-                {
-                    Baseline = baseline.Name,
-                    BaselineMedian = Array.Find(figures, one => (one.Name, one.Unit) == (ours.Name, ours.Unit))?.Median,
-                };
+            foreach (Figure figure in Compare(ours, baseline.Name, figures))
+                yield return figure;
         }
 
         Func<double> Round(Contender contender, Automation target) =>
@@ -78,45 +98,30 @@ internal sealed class AutomationsBenchmark : IBenchmark
         {
             string name = $"an event at {Contender.Rate}/s";
             int events = Contender.Rate * options.Scaled(15);
-            var before = testbed.ReadCosts(contender);
+            Costs before = testbed.ReadCosts(contender);
             double[] latencies = contender.OfferAsync(Enumerable.Repeat(plain, events)).Result;
             return
             [
-                .. Describe(name, latencies),
-                .. before.Zip(testbed.ReadCosts(contender), (old, now) =>
-                    Once(name, now.Unit, (now.Total - old.Total) / events)
-                ),
+                .. Latencies.Describe(name, latencies),
+                .. (testbed.ReadCosts(contender) - before).Describe(name, events),
             ];
         }
     }
 
-    /// <summary>Offers events to a node that has just started, so that no tenant has a worker.</summary>
-    private static Figure[] Tenants(Testbed testbed, BenchmarkOptions options, int tenants)
+    /// <summary>.NET optimizes the code of the node's polls during its first minute, so that is reported apart.</summary>
+    private static IEnumerable<Figure> Idle(string name, Contender started, Testbed testbed, BenchmarkOptions options)
     {
-        Automation[] targets = Automation.Draw(tenants, Contender.Rate * options.Scaled(30));
-        // With dedicated workers, each tenant would start a process only to compile.
-        using Contender deployer = testbed.StartTool(isolation: "shared:all");
-        deployer.Deploy(targets);
-        deployer.StopGracefully();
-
-        using Contender node = testbed.StartTool(deployer.Database);
-        Process process = node.Processes[0];
-        Task<double[]> offered = node.OfferAsync(targets);
-        HashSet<int> workers = [];
-        while (!offered.Wait(TimeSpan.FromMilliseconds(250)))
-            workers.UnionWith(ProcessTree.MembersOf(process).Skip(1));
-        double[] sizes = [.. ProcessTree.MembersOf(process).Select(id => ProcessTree.Megabytes(id, "Pss"))];
-        string name = $"{tenants} tenants at {Contender.Rate}/s";
-        double[] busiest = [.. offered.Result.Where((_, index) => targets[index].Rank == 0)];
-        return
-        [
-            .. Describe(name, offered.Result),
-            .. Describe($"{name}, the busiest", busiest),
-            Once($"{name}, with events", "tenants", targets.DistinctBy(one => one.Rank).Count()),
-            Once($"{name}, started", "workers", workers.Count),
-            Once($"{name}, the node", "MB", sizes[0]),
-            Once($"{name}, the median worker", "MB", Duel.Median(sizes.Skip(1).DefaultIfEmpty())),
-        ];
+        using Contender node = started;
+        yield return Once($"{name}, until it is ready", "CPU ms", testbed.ReadCosts(node).Cpu);
+        int seconds = options.Scaled(60);
+        foreach (int minute in Enumerable.Range(1, 2))
+        {
+            Costs before = testbed.ReadCosts(node);
+            Thread.Sleep(TimeSpan.FromSeconds(seconds));
+            Costs used = testbed.ReadCosts(node) - before;
+            yield return Once($"{name} at rest, minute {minute}", "% of a core", used.Cpu / 10 / seconds);
+            yield return Once($"{name} at rest, minute {minute}, SQL", "% of a core", used.DatabaseCpu / 10 / seconds);
+        }
     }
 
     private static IEnumerable<Figure> Application(Testbed testbed, BenchmarkOptions options, int nodes)
@@ -131,21 +136,10 @@ internal sealed class AutomationsBenchmark : IBenchmark
         IEnumerable<Automation> steady = Enumerable
             .Range(0, Contender.Rate * options.Scaled(5))
             .Select(number => targets[number % targets.Length]);
-        foreach (Figure figure in Describe($"{name} at {Contender.Rate}/s", application.OfferAsync(steady).Result))
+        foreach (
+            Figure figure in Latencies.Describe($"{name} at {Contender.Rate}/s", application.OfferAsync(steady).Result)
+        )
             yield return figure;
-    }
-
-    private static Figure[] Describe(string name, double[] latencies)
-    {
-        double[] handled = [.. latencies.Where(double.IsFinite).Order()];
-        if (handled.Length == 0)
-            return [Once($"{name}, in time", "%", 0)];
-        return
-        [
-            Once($"{name}, in time", "%", 100.0 * handled.Length / latencies.Length),
-            Once($"{name}, p50 of those", "ms", Duel.Median(handled)),
-            Once($"{name}, p99 of those", "ms", handled[handled.Length * 99 / 100]),
-        ];
     }
 
     private static Figure Once(string name, string unit, double value) => Duel.Once(name, unit, () => value);

@@ -3,6 +3,7 @@ using System.Net.Http.Json;
 using System.Security.Cryptography;
 using Iridium.Benchmarks.Instances;
 using Iridium.Benchmarks.Operations;
+using static System.Net.HttpStatusCode;
 
 namespace Iridium.Benchmarks.Automations;
 
@@ -11,7 +12,7 @@ namespace Iridium.Benchmarks.Automations;
 internal sealed class Contender(string name, string database, Receiver receiver, string path = "/api/events")
     : IDisposable
 {
-    /// <summary>The events per second of <see cref="OfferAsync"/>.</summary>
+    /// <summary>The events per second of a normal load.</summary>
     public const int Rate = 30;
 
     private const int Clients = 128;
@@ -19,8 +20,10 @@ internal sealed class Contender(string name, string database, Receiver receiver,
     /// <summary>An event is handled in time if that happens within this time of the last publication.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
 
-    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false, MaxConnectionsPerServer = 500 });
+    private readonly CancellationTokenSource _disposed = new();
     private readonly List<string> _urls = [];
+    private ProcessStartInfo? _lastCommand;
 
     public string Name => name;
 
@@ -33,12 +36,27 @@ internal sealed class Contender(string name, string database, Receiver receiver,
     public Contender Start(Func<int, ProcessStartInfo> command)
     {
         int port = CounterService.FreePort();
-        ProcessStartInfo start = command(port);
-        start.RedirectStandardOutput = true;
-        Process server = Process.Start(start)!;
+        _lastCommand = command(port);
+        _lastCommand.RedirectStandardOutput = true;
+        _urls.Add($"http://127.0.0.1:{port}");
+        return Launch();
+    }
+
+    /// <summary>Kills the last server without warning, and waits until its successor is ready.</summary>
+    public void Restart()
+    {
+        Kill(Processes[^1]);
+        Processes.RemoveAt(Processes.Count - 1);
+        Launch();
+    }
+
+    private Contender Launch()
+    {
+        Process server = Process.Start(_lastCommand!)!;
         server.StandardOutput.BaseStream.CopyToAsync(Console.OpenStandardError());
         Processes.Add(server);
-        _urls.Add($"http://127.0.0.1:{port}");
+        // A probe must not wait for a connection behind the publishers.
+        using var probes = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         try
         {
             ToolService.PollAsync(IsReadyAsync).Wait();
@@ -53,7 +71,7 @@ internal sealed class Contender(string name, string database, Receiver receiver,
         async Task<bool> IsReadyAsync() =>
             server.HasExited
                 ? throw new InvalidOperationException($"{name} has exited at its start. Its output above says why.")
-                : (await _http.GetAsync($"{_urls[^1]}/health/ready")).IsSuccessStatusCode;
+                : (await probes.GetAsync($"{_urls[^1]}/health/ready")).IsSuccessStatusCode;
     }
 
     public void Deploy(params IEnumerable<Automation> automations) =>
@@ -89,20 +107,30 @@ internal sealed class Contender(string name, string database, Receiver receiver,
         }
     }
 
+    /// <returns>The milliseconds until each event was handled.</returns>
+    public double[] HandleInTurn(Automation[] targets) => Array.ConvertAll(targets, target =>
+        {
+            long start = Stopwatch.GetTimestamp();
+            long handled = HandleAsync(target, subjects: 20).WaitAsync(TimeSpan.FromMinutes(2)).Result;
+            // Its run ends after its request has arrived.
+            Thread.Sleep(25);
+            return Stopwatch.GetElapsedTime(start, handled).TotalMilliseconds;
+        });
+
     /// <summary>Publishes at a fixed rate, however slow the servers are.</summary>
     /// <returns>The milliseconds from when each event was due until it was handled; infinity if it was not.</returns>
-    public async Task<double[]> OfferAsync(IEnumerable<Automation> targets)
+    public async Task<double[]> OfferAsync(IEnumerable<Automation> targets, int rate = Rate, TimeSpan? grace = null)
     {
         long start = Stopwatch.GetTimestamp();
         List<Task<double>> latencies = [];
         foreach (Automation target in targets)
         {
-            long due = start + latencies.Count * Stopwatch.Frequency / Rate;
+            long due = start + latencies.Count * Stopwatch.Frequency / rate;
             if (-Stopwatch.GetElapsedTime(due) is { Ticks: > 0 } early)
                 await Task.Delay(early);
             latencies.Add(TimeAsync(target, due));
         }
-        await Task.WhenAny(Task.WhenAll(latencies), Task.Delay(Grace));
+        await Task.WhenAny(Task.WhenAll(latencies), Task.Delay(grace ?? Grace));
         return [.. latencies.Select(one => one.IsCompleted ? one.Result : double.PositiveInfinity)];
 
         async Task<double> TimeAsync(Automation target, long due) =>
@@ -118,14 +146,17 @@ internal sealed class Contender(string name, string database, Receiver receiver,
 
     public void Dispose()
     {
+        _disposed.Cancel();
         _http.Dispose();
-        foreach (Process server in Processes)
-        {
-            server.Kill(entireProcessTree: true);
-            server.WaitForExit();
-            server.Dispose();
-        }
+        Processes.ForEach(Kill);
         Processes.Clear();
+    }
+
+    private static void Kill(Process server)
+    {
+        server.Kill(entireProcessTree: true);
+        server.WaitForExit();
+        server.Dispose();
     }
 
     private async Task<long> HandleAsync(Automation target, int subjects)
@@ -147,8 +178,20 @@ internal sealed class Contender(string name, string database, Receiver receiver,
             subject = $"s{number % subjects}",
             data,
         };
-        await SendAsync(HttpMethod.Post, _urls[number % _urls.Count] + path, target.Tenant, placed);
-        return await arrival;
+        while (true)
+        {
+            try
+            {
+                await SendAsync(HttpMethod.Post, _urls[number % _urls.Count] + path, target.Tenant, placed);
+                return await arrival;
+            }
+            catch (HttpRequestException failure)
+                when (failure.StatusCode is null or TooManyRequests or ServiceUnavailable)
+            {
+                // The event keeps its id, so it is stored once.
+                await Task.Delay(TimeSpan.FromSeconds(1), _disposed.Token);
+            }
+        }
     }
 
     private async Task SendAsync(HttpMethod method, string url, string tenant, object body)
@@ -161,6 +204,10 @@ internal sealed class Contender(string name, string database, Receiver receiver,
         if (response.IsSuccessStatusCode)
             return;
         string reason = await response.Content.ReadAsStringAsync();
-        throw new HttpRequestException($"{name} has answered {url} for {tenant} with {response.StatusCode}: {reason}");
+        throw new HttpRequestException(
+            $"{name} has answered {url} for {tenant} with {response.StatusCode}: {reason}",
+            inner: null,
+            response.StatusCode
+        );
     }
 }

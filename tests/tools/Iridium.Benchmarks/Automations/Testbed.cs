@@ -6,10 +6,8 @@ namespace Iridium.Benchmarks.Automations;
 /// <summary>Starts what <c>scripts/dev/automations</c> has installed, each with a database on one server.</summary>
 internal sealed class Testbed : IDisposable
 {
-    private readonly string _installed = Environment.GetEnvironmentVariable("IRIDIUM_AUTOMATIONS")
-        ?? throw new InvalidOperationException(
-            "IRIDIUM_AUTOMATIONS is not set. Run this benchmark through scripts/dev/automations."
-        );
+    /// <summary>The CPU time of each of the server's processes for a connection, including those that have ended.</summary>
+    private readonly Dictionary<(string Database, int Process), double> _connections = [];
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("iridium-automations-");
     private readonly PostgresServer _server = PostgresServer.StartAsync().Result;
@@ -24,12 +22,20 @@ internal sealed class Testbed : IDisposable
 
     public Receiver Receiver { get; } = new();
 
-    /// <summary>Starts the packed tool, or the build that <c>IRIDIUM_BINARY</c> names.</summary>
+    /// <summary>Returns the path of something that the script has installed.</summary>
+    public static string Installed(string path) =>
+        Environment.GetEnvironmentVariable("IRIDIUM_AUTOMATIONS") is { } folder
+            ? Path.Combine(folder, path)
+            : throw new InvalidOperationException(
+                "IRIDIUM_AUTOMATIONS is not set. Run this benchmark through scripts/dev/automations, or name a build "
+                    + "with --tool and leave out the baselines, the template and the application."
+            );
+
+    /// <param name="tool">Its executable.</param>
     /// <param name="template">The database that it gets a copy of.</param>
-    public Contender StartTool(string? template = null, string? isolation = null)
+    public Contender StartTool(string tool, string? template = null, string? isolation = null)
     {
         string database = CreateDatabase(template);
-        string tool = Environment.GetEnvironmentVariable("IRIDIUM_BINARY") ?? $"{_installed}/tool/iridium";
         string[] arguments =
         [
             "--daemon-mode",
@@ -55,6 +61,21 @@ internal sealed class Testbed : IDisposable
         );
     }
 
+    /// <summary>Starts the application that <c>dotnet new iridium</c> creates.</summary>
+    public Contender StartTemplate()
+    {
+        string database = CreateDatabase();
+        string[] arguments =
+        [
+            $"--contentRoot={Installed("template")}",
+            $"--ConnectionStrings:Iridium={UrlOf(database)}",
+            "--Logging:Console:LogLevel:Default=Error",
+        ];
+        return new Contender("The template", database, Receiver).Start(port =>
+            new(Installed("template/Shop"), [.. arguments, $"--urls=http://127.0.0.1:{port}"])
+        );
+    }
+
     public Contender StartApplication(int nodes)
     {
         var application = new Contender("The application", CreateDatabase(), Receiver, "/orders");
@@ -64,7 +85,7 @@ internal sealed class Testbed : IDisposable
 
         ProcessStartInfo Command(int port) =>
             new(
-                $"{_installed}/application/PackagedAutomations",
+                Installed("application/PackagedAutomations"),
                 [
                     $"--urls=http://127.0.0.1:{port}",
                     $"--contentRoot={_folder}",
@@ -75,21 +96,24 @@ internal sealed class Testbed : IDisposable
             );
     }
 
-    /// <summary>Returns what a contender has used so far. Its CPU time excludes PostgreSQL's.</summary>
-    public (string Unit, double Total)[] ReadCosts(Contender contender)
+    /// <summary>Returns what a contender has used so far.</summary>
+    public Costs ReadCosts(Contender contender)
     {
         string own = $"pg_stat_database WHERE datname = '{contender.Database}'";
         string statements = $"""
             SELECT SUM(calls) FROM pg_stat_statements
             WHERE query !~* '^(BEGIN|COMMIT)' AND dbid = (SELECT datid FROM {own})
             """;
-        return
-        [
-            ("CPU ms", contender.Processes.Sum(ProcessTree.CpuMilliseconds)),
-            ("statements", _server.ScalarAsync(statements).Result),
-            ("transactions", _server.ScalarAsync($"SELECT xact_commit FROM {own}").Result),
-            ("stored bytes", _server.ScalarAsync($"SELECT pg_database_size(datid) FROM {own}").Result),
-        ];
+        string processes = $"SELECT array_agg(pid) FROM pg_stat_activity WHERE datname = '{contender.Database}'";
+        foreach (int process in _server.ExecuteAsync(processes).Result as int[] ?? [])
+            _connections[(contender.Database, process)] = ProcessTree.CpuMilliseconds(process);
+        return new Costs(
+            contender.Processes.Sum(ProcessTree.CpuMilliseconds),
+            _connections.Where(one => one.Key.Database == contender.Database).Sum(one => one.Value),
+            _server.ScalarAsync(statements).Result,
+            _server.ScalarAsync($"SELECT xact_commit FROM {own}").Result,
+            _server.ScalarAsync($"SELECT pg_database_size(datid) FROM {own}").Result
+        );
     }
 
     public void Dispose()

@@ -41,7 +41,7 @@ internal sealed class EventSoakBenchmark : IBenchmark
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
         TimeSpan interval = TimeSpan.FromSeconds(0.5) / options.Scale;
-        int ids = Math.Max(10, (int)(TimeSpan.FromMinutes(options.Minutes) / 6 / interval));
+        int ids = Math.Max(10, (int)(TimeSpan.FromMinutes(options.SoakMinutes) / 6 / interval));
         using var store = new BenchmarkStore();
         File.WriteAllText(ToolService.SettingsIn(store.Folder), $"iridium.store.max-event-ids = {ids}");
         using var iridium = new ToolService(store.Location, store.Folder, "node1");
@@ -52,7 +52,7 @@ internal sealed class EventSoakBenchmark : IBenchmark
 
         using var ticks = new PeriodicTimer(interval);
         Task load = PublishAsync(iridium.Client, ticks);
-        List<double> sizes = SampleAsync(store, options.Minutes).GetAwaiter().GetResult();
+        List<double> sizes = SampleAsync(store, options.SoakMinutes).GetAwaiter().GetResult();
         ticks.Dispose();
         load.Wait();
 

@@ -104,7 +104,7 @@ internal sealed class SoakBenchmark : IBenchmark
                     : DeployAsync(iridium, "order", Order, edition)
             )
         );
-        List<Sample> samples = await SampleAsync(iridium.Process, store, options.Minutes);
+        List<Sample> samples = await SampleAsync(iridium.Process, store, options.SoakMinutes);
         await end.CancelAsync();
         await load;
         return samples;
