@@ -1,5 +1,6 @@
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Events;
 using Iridium.Actors.Tests.Events;
 
 namespace Iridium.Actors.Tests.Tenants;
@@ -80,12 +81,14 @@ public sealed class TenantViewTests : EventTest
         Assert.Equal(DeploymentState.Paused, view.States["last"]);
     }
 
-    /// <summary>Lists the reads of code and of the tenant, without the inbox's and the check of contracts.</summary>
+    /// <summary>Lists the reads of the tenant, and those of code except for the check of contracts.</summary>
     private IEnumerable<string> ListReads() =>
         from operation in _faults.Operations
         let query = $"{operation.Subject as SqlText}"
         where
-            operation is { Name: nameof(TenantView), Subject: Shop }
+            operation
+                is { Name: nameof(TenantView), Subject: Shop }
+                    or { Name: nameof(SubscriberCache.FindAsync), Subject: null }
             || query.Contains("iridium_blob ") && operation.Name != nameof(BlobTable.FindAllAsync)
             || operation.Mentions(Shop) && !query.Contains("iridium_inbox")
         select operation.Name;

@@ -208,6 +208,7 @@ internal sealed class EventPublisher(
         if (batch.Count == 0)
             return;
         long latestDeletion = store.Database.LatestDeletion.Value ?? 0;
+        store.Events.Subscribers.Offer(tenant, tenants.FindView(tenant));
         List<Publication> written = await store
             .Events.AppendAsync(tenant, batch.ConvertAll(one => one.Event), clock.Now)
             .ConfigureAwait(false);

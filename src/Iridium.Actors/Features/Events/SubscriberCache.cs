@@ -1,6 +1,7 @@
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Pauses;
+using Iridium.Palladium.Code;
 
 namespace Iridium.Actors.Features.Events;
 
@@ -32,6 +33,18 @@ internal sealed class SubscriberCache(SqlDatabase database)
 
     /// <summary>Drops subscribers for which <see cref="KnownSubscribers.LockIfCurrent"/> has found no row.</summary>
     public void Forget(string tenant) => _known.Remove(tenant);
+
+    /// <summary>Takes a tenant's subscribers from its view, unless they are known, which saves a read.</summary>
+    public void Offer(string tenant, TenantView? view)
+    {
+        if (view is not { Id: { } id, HasAllDeployments: true } || _known.Find(tenant) is not null)
+            return;
+        IEnumerable<Subscriber> all = view
+            .Deployments.Values.Where(one => one is { Handlers.Length: > 0, State: not DeploymentState.Disabled })
+            .OrderBy(one => one.Name, StringComparer.Ordinal)
+            .Select(one => new Subscriber(one.Name, one.Version, [.. Handler.Parse(one.Handlers!)]));
+        _known.GetOrAdd(tenant, tenant, new KnownSubscribers(tenant, id, view.Stamp, IsFrozen: false, [.. all]));
+    }
 
     /// <returns>Null if there is no such tenant.</returns>
     public async ValueTask<KnownSubscribers?> FindAsync(string tenant)

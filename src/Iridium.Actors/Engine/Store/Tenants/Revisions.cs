@@ -25,8 +25,6 @@ internal sealed record Revisions(long Latest, long Since, ImmutableDictionary<st
     /// <summary>Beyond this number a node forgets the names, and reads each tenant that it uses once more.</summary>
     private const int MaxTenants = 100_000;
 
-    public static readonly SqlText Current = $"(SELECT revision FROM iridium_store)";
-
     public static Revisions None { get; } = new(0, 0, ImmutableDictionary<string, long>.Empty);
 
     /// <summary>Records a change. The store's row stays locked, so revisions are committed in their order.</summary>

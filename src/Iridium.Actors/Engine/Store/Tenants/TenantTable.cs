@@ -39,7 +39,7 @@ internal sealed class TenantTable(SqlDatabase database)
     private static readonly SqlText Programs = $"(SELECT CAST(COALESCE(SUM(u.programs), 0) AS BIGINT) {OfTenant})";
 
     public static readonly SqlText Select = $"""
-        SELECT name, max_stored_bytes, max_program_memory_bytes, max_memory_bytes, max_fuel_per_call,
+        SELECT id, name, stamp, max_stored_bytes, max_program_memory_bytes, max_memory_bytes, max_fuel_per_call,
             max_fuel_per_second, max_calls_per_second, max_concurrent_host_calls, max_concurrent_jobs,
             {Programs} AS programs,
             (SELECT CAST(COALESCE(SUM(u.calls), 0) AS BIGINT) {OfTenant}) AS calls,

@@ -9,7 +9,7 @@ namespace Iridium.Actors.Engine.Store;
 internal sealed record TenantView
 {
     /// <summary>Bounds the read, and what a node keeps for a tenant. Further deployments are read at each use.</summary>
-    public const int MaxDeployments = 1000;
+    public const int MaxDeployments = 256;
 
     /// <summary>Null if the store does not know the tenant.</summary>
     public TenantDescription? Description { get; init; }
@@ -23,11 +23,11 @@ internal sealed record TenantView
     /// <summary>The hosts for which it has secrets, as <see cref="SecretTable.ListOfHostAsync"/> takes them.</summary>
     public HashSet<string> SecretHosts { get; init; } = [];
 
-    /// <summary>The store's revision in that snapshot.</summary>
-    public long Revision { get; init; }
+    /// <summary>The id of its row; null if it has none, or has been moved, or is being imported.</summary>
+    public long? Id { get; init; }
 
-    /// <summary>The <see cref="SqlDatabase.Generation"/> before it was read.</summary>
-    public long Generation { get; init; }
+    /// <summary>That of its row, by which a transaction can tell that the deployments are current.</summary>
+    public long Stamp { get; init; }
 
     public bool HasAllDeployments => Deployments.Count < MaxDeployments;
 
@@ -35,7 +35,6 @@ internal sealed record TenantView
     /// <param name="current">A view whose deployments are known to be current, and are not read again.</param>
     public static async Task<TenantView> ReadAsync(SqlDatabase database, string tenant, TenantView? current)
     {
-        long generation = database.Generation;
         var (settings, rows) = await database
             .ReadAsync(NodeTask.Settings, Read, tenant, nameof(TenantView))
             .ConfigureAwait(false);
@@ -46,7 +45,6 @@ internal sealed record TenantView
         var states = rows.Rows.Where(row => row.Latest is null).ToDictionary(row => row.Name, row => row.State);
         return view with
         {
-            Generation = generation,
             States = states,
             Deployments = rows
                 .Rows.Where(row => row.Latest is not null)
@@ -64,14 +62,16 @@ internal sealed record TenantView
     private static SqlQuery<TenantView> ReadSettings(SqlTransaction transaction, string tenant) =>
         transaction.Add(
             $"""
-            SELECT t.*, {Revisions.Current} AS revision, (SELECT string_agg(host, ' ') FROM (
-                SELECT DISTINCT host FROM iridium_secret WHERE tenant = {TenantTable.RowOf(tenant)}) s) AS hosts
+            SELECT t.*, CASE WHEN NOT {PauseTable.IsFrozen($"t.id")} THEN {TenantTable.IdOf(tenant)} END AS open_id,
+                (SELECT string_agg(host, ' ') FROM (
+                    SELECT DISTINCT host FROM iridium_secret WHERE tenant = {TenantTable.RowOf(tenant)}) s) AS hosts
             FROM ({TenantTable.Select} WHERE name = {tenant}) t
             """,
             row => new TenantView
             {
                 Description = TenantTable.Read(row),
-                Revision = row.Long("revision"),
+                Id = row.LongOrNull("open_id"),
+                Stamp = row.Long("stamp"),
                 SecretHosts = [.. row.TextOrNull("hosts")?.Split(' ').Select(SecretTable.NameOf) ?? []],
             }
         );
