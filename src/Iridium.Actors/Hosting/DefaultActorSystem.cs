@@ -59,6 +59,7 @@ internal sealed class DefaultActorSystem(IServiceProvider application) : IHosted
     private void Configure(AkkaConfigurationBuilder akka)
     {
         akka.AddHocon("akka.stdout-loglevel = off", HoconAddMode.Prepend)
+            .AddHocon(TicklessScheduler.Hocon, HoconAddMode.Prepend)
             .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
             .WithNode(application);
         if (application.GetService<ClusterAddress>() is { } address)
