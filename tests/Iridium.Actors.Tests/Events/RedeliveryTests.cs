@@ -234,21 +234,9 @@ public sealed class RedeliveryTests : EventTest
     [Theory, InlineData(false), InlineData(true)]
     public async Task A_failed_call_stays_open_when_a_request_replaces_its_instance(bool isInterrupted)
     {
-        await StartNodeAsync();
-        await ForceAsync("wait()\n1 / 0\ndef take(name): pass");
-        await DeployAsync("shop", Handler("copy", "", "send(instance('app', 'k').take, event.data)"));
-        ProgramHandle instance = Client.GetProgram("app", "k");
-        await PublishAllAsync("x");
-        await RunsAsync(RunStatus.Waiting, 1);
-        Released.SetResult();
-        await RunsAsync(RunStatus.Failed, 1);
-        await DeployAsync("app", "def take(name): note(name)");
-        ProgramStore store = Host.Services.Session.Store!;
-        await Until(async () => (await store.FindProgramAsync(instance.Id))!.State.Owner is null);
+        ProgramHandle instance = await FailWithQueuedCallAsync(isReplaced: isInterrupted);
 
-        if (isInterrupted)
-            await store.Deletions.DeleteProgramAsync((await store.FindProgramAsync(instance.Id))!, true);
-        else
+        if (!isInterrupted)
         {
             await instance.SendAsync("take", ["y"]);
             await NotesAsync("y");
@@ -259,6 +247,24 @@ public sealed class RedeliveryTests : EventTest
         Assert.Equal(1, await RedeliverAsync(All with { Again = true }));
         await NotesAsync("x");
         await Host.AssertIntactAsync();
+    }
+
+    [Theory, InlineData("erase"), InlineData("disable"), InlineData("delete")]
+    public async Task A_failed_call_that_awaits_a_successor_goes_with_its_subject_or_its_deployment(string way)
+    {
+        await FailWithQueuedCallAsync(isReplaced: true);
+        Assert.Equal(1, Database.Count("iridium_run WHERE program = 'app/k'"));
+
+        await (
+            way switch
+            {
+                "erase" => (Task)Client.EraseSubjectAsync("k"),
+                "disable" => App.SetStateAsync(DeploymentState.Disabled),
+                _ => Client.DeleteDeploymentAsync("app"),
+            }
+        );
+
+        Assert.Equal(0, Database.Count("iridium_run WHERE program = 'app/k'"));
     }
 
     [Theory, InlineData(""), InlineData(PerSubject)]
@@ -400,6 +406,26 @@ public sealed class RedeliveryTests : EventTest
 
     private static string Handler(string name, string form, string body = "note(event.data)") =>
         $"@on('sync'{form})\ndef {name}(event): {body}\n";
+
+    /// <summary>Lets the top-level code of <c>app/k</c> fail after it has accepted a send, and deploys a fix.</summary>
+    /// <param name="isReplaced">Whether a request then removes the instance, and never creates its successor.</param>
+    private async Task<ProgramHandle> FailWithQueuedCallAsync(bool isReplaced)
+    {
+        await StartNodeAsync();
+        await ForceAsync("wait()\n1 / 0\ndef take(name): pass");
+        await DeployAsync("shop", Handler("copy", "", "send(instance('app', 'k').take, event.data)"));
+        await PublishAllAsync("x");
+        await Until(() => Database.Count("iridium_run WHERE program = 'app/k'") == 1);
+        Released.SetResult();
+        await RunsAsync(RunStatus.Failed, 1);
+        await DeployAsync("app", "def take(name): note(name)\n" + HandlerOf("other", PerSubject));
+        ProgramHandle instance = Client.GetProgram("app", "k");
+        ProgramStore store = Host.Services.Session.Store!;
+        await Until(async () => (await store.FindProgramAsync(instance.Id))!.State.Owner is null);
+        if (isReplaced)
+            await store.Deletions.DeleteProgramAsync((await store.FindProgramAsync(instance.Id))!, isReplacement: true);
+        return instance;
+    }
 
     private async Task<RunDescription[]> FailedSendsAsync() =>
         await Client.ListRunsAsync(new() { Status = RunStatus.Failed }).Where(run => run.Target != null).ToArrayAsync();
