@@ -105,6 +105,9 @@ internal sealed class Studio(Simulation world, Clients clients, string name) : O
         GuardAsync(async () =>
         {
             await RemoveCausesAsync();
+            // An instance that was restored to the wrong address keeps that until the next deploy.
+            if (_chores.Contains(Chore.Unsent) && _bookings.Exists(one => one.IsRestored))
+                await DeployAsync(Billing.Address, "\nIS_FINAL = True");
             for (TimeSpan end = Now + World.Patience; FindProblems() is [_, ..] problems; await World.DelayAsync(1, 2))
             {
                 World.Log.Check(Now < end, Name, $"{string.Join(". ", problems.Take(3))}.");
@@ -134,9 +137,9 @@ internal sealed class Studio(Simulation world, Clients clients, string name) : O
             select run[^1],
         ];
 
-    private async Task DeployAsync(string address)
+    private async Task DeployAsync(string address, string more = "")
     {
-        var source = new ProgramSource($"{Common}{Handlers}ADDRESS = '{address}'", "studio.py");
+        var source = new ProgramSource($"{Common}{Handlers}ADDRESS = '{address}'{more}", "studio.py");
         await PerformAsync($"deploys the address {address}", node =>
             ClientOf(node).DeployAsync(Name, source, new() { SkipPlan = true })
         );
