@@ -81,6 +81,24 @@ public sealed class TenantViewTests : EventTest
         Assert.Equal(DeploymentState.Paused, view.States["last"]);
     }
 
+    [Fact]
+    public async Task Handlers_that_a_view_leaves_out_get_their_events()
+    {
+        string name = new('h', 60);
+        IEnumerable<string> others = Enumerable
+            .Range(0, TenantView.MaxHandlersLength / name.Length + 1)
+            .Select(number => $"@on('other')\ndef {name}{number}(event): pass\n");
+        await StartNodeAsync();
+        await DeployAsync("app", HandlerOf("handle", "") + string.Concat(others), Shop);
+        await StartNodeAsync();
+        await Host.Cluster.WaitUntilReadyAsync();
+        Assert.Null((await Host.Services.Tenants.GetViewAsync(Shop)).Deployments["app"].Handlers);
+
+        await Client.ForTenant(Shop).PublishAsync(new IridiumEvent("go", 1));
+
+        await NotesAsync("handle 1");
+    }
+
     /// <summary>Lists the reads of the tenant, and those of code except for the check of contracts.</summary>
     private IEnumerable<string> ListReads() =>
         from operation in _faults.Operations

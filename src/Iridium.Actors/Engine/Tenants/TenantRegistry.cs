@@ -19,7 +19,7 @@ internal sealed class TenantRegistry(
     /// <summary>How soon a node learns what the others have counted, if a tenant has a limit on stored bytes.</summary>
     private const long MaxAgeMilliseconds = 1000;
 
-    /// <summary>The same if it has <see cref="AmpleRoom"/>. Otherwise each event of a quiet tenant would read it.</summary>
+    /// <summary>The same if it has <see cref="AmpleRoom"/>. Otherwise each rare event would read it.</summary>
     private const long MaxAgeWithRoomMilliseconds = 5 * TimeSpan.MillisecondsPerMinute;
 
     private const long AmpleRoom = 256 << 20;

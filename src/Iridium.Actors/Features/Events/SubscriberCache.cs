@@ -37,7 +37,7 @@ internal sealed class SubscriberCache(SqlDatabase database)
     /// <summary>Takes a tenant's subscribers from its view, unless they are known, which saves a read.</summary>
     public void Offer(string tenant, TenantView? view)
     {
-        if (view is not { Id: { } id, HasAllDeployments: true } || _known.Find(tenant) is not null)
+        if (_known.Find(tenant) is not null || view is not { Id: { } id, HasAllHandlers: true })
             return;
         IEnumerable<Subscriber> all = view
             .Deployments.Values.Where(one => one is { Handlers.Length: > 0, State: not DeploymentState.Disabled })

@@ -108,7 +108,7 @@ internal sealed class AutomationsBenchmark : IBenchmark
         }
     }
 
-    /// <summary>.NET optimizes the code of the node's polls during its first minute, so that is reported apart.</summary>
+    /// <summary>.NET optimizes the node's polls during its first minute, so that is reported apart.</summary>
     private static IEnumerable<Figure> Idle(string name, Contender started, Testbed testbed, BenchmarkOptions options)
     {
         using Contender node = started;

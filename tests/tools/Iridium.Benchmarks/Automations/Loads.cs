@@ -87,7 +87,7 @@ internal sealed class Loads(Testbed testbed, BenchmarkOptions options, string to
         }
     }
 
-    /// <summary>Sends one event at a time, so that none shares a transaction. The costs include the node's polls.</summary>
+    /// <summary>Sends one event at a time, so that none shares a transaction. Costs include the polls.</summary>
     public IEnumerable<Figure> SingleEvents()
     {
         Automation[] targets =

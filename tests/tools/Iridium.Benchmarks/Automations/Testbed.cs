@@ -6,7 +6,7 @@ namespace Iridium.Benchmarks.Automations;
 /// <summary>Starts what <c>scripts/dev/automations</c> has installed, each with a database on one server.</summary>
 internal sealed class Testbed : IDisposable
 {
-    /// <summary>The CPU time of each of the server's processes for a connection, including those that have ended.</summary>
+    /// <summary>The CPU time of the server's process for each connection, also if it has ended.</summary>
     private readonly Dictionary<(string Database, int Process), double> _connections = [];
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("iridium-automations-");

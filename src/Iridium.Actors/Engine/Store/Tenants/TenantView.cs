@@ -8,8 +8,11 @@ namespace Iridium.Actors.Engine.Store;
 /// <remarks>Each change of these facts, except for the usage, advances the store's <see cref="Revisions"/>.</remarks>
 internal sealed record TenantView
 {
-    /// <summary>Bounds the read, and what a node keeps for a tenant. Further deployments are read at each use.</summary>
+    /// <summary>Bounds the read, and what a node keeps. Further deployments are read at each use.</summary>
     public const int MaxDeployments = 256;
+
+    /// <summary>Longer handlers are left out, so a view reads a few hundred kilobytes of them at most.</summary>
+    public const int MaxHandlersLength = 1024;
 
     /// <summary>Null if the store does not know the tenant.</summary>
     public TenantDescription? Description { get; init; }
@@ -17,7 +20,7 @@ internal sealed record TenantView
     /// <summary>Those of its deployments that are not active.</summary>
     public Dictionary<string, DeploymentState> States { get; init; } = [];
 
-    /// <summary>The latest version of each deployment, with its handlers and without its schedules.</summary>
+    /// <summary>The latest versions, without their schedules. Handlers that are left out are null.</summary>
     public Dictionary<string, DeploymentRecord> Deployments { get; init; } = [];
 
     /// <summary>The hosts for which it has secrets, as <see cref="SecretTable.ListOfHostAsync"/> takes them.</summary>
@@ -30,6 +33,8 @@ internal sealed record TenantView
     public long Stamp { get; init; }
 
     public bool HasAllDeployments => Deployments.Count < MaxDeployments;
+
+    public bool HasAllHandlers => HasAllDeployments && Deployments.Values.All(one => one.Handlers is not null);
 
     /// <summary>Reads a view in one round trip.</summary>
     /// <param name="current">A view whose deployments are known to be current, and are not read again.</param>
@@ -81,7 +86,9 @@ internal sealed record TenantView
         transaction.Add(
             $"""
             SELECT * FROM (
-                SELECT name, version, template, image, deployed_at, handlers, {PauseTable.OfVersion} AS transfer,
+                SELECT name, version, template, image, deployed_at, {PauseTable.OfVersion} AS transfer,
+                    CASE WHEN length(handlers) > {MaxHandlersLength:literal} THEN NULL
+                        ELSE COALESCE(handlers, '') END AS handlers,
                     CAST(NULL AS TEXT) AS deployment_state
                 FROM iridium_deployment d WHERE tenant = {TenantTable.IdOf(tenant)} AND version = (
                     SELECT MAX(v.version) FROM iridium_deployment v WHERE v.tenant = d.tenant AND v.name = d.name)
