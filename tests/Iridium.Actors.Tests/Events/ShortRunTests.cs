@@ -92,6 +92,59 @@ public sealed class ShortRunTests : EventTest
     }
 
     [Fact]
+    public async Task Disabling_ends_it_although_its_node_has_not_handed_it_over()
+    {
+        await BlockAsync();
+        // No revision announces this, so the node goes on running it.
+        Database.PauseDeployment(Client.Tenant, "app");
+        Database.Execute("UPDATE iridium_pause SET reason = 'disabled'");
+
+        await Store.States.FinishDisablingAsync(Client.Tenant, "app", DateTimeOffset.UtcNow);
+
+        Assert.Equal((1, 0), (Runs("cancelled"), ShortRuns()));
+    }
+
+    [Fact]
+    public async Task It_does_not_start_after_another_node_has_begun_to_create_its_instance()
+    {
+        FaultyStore faults = await RestartWithFaultsAsync();
+        await DeployAsync("app", "@on('go')\ndef go(event): note('first'); wait()");
+        faults.Before = operation =>
+            Task.FromResult(
+                operation.Commit is { Kind: CommitKind.Create }
+                    ? Database.Execute("UPDATE iridium_run SET short_epoch = 1")
+                    : 0
+            );
+
+        await PublishAsync("go");
+
+        // The ordinary commit that repeats it would see the other program.
+        await NotesAsync("first");
+        Assert.Equal((0, 1), (ShortRuns(), Database.Count("iridium_program")));
+    }
+
+    [PostgreSqlFact]
+    public async Task Its_start_and_its_end_are_one_statement_each()
+    {
+        using var database = new TestStore();
+        using var proxy = new PostgresProxy(database.Location);
+        await using TestNode node = await StartAsync(proxy.ConnectionString, build: iridium =>
+            iridium.AddHostFunctions(host => host.Add("note", () => { }))
+        );
+        await node.DeployAsync(
+            "app",
+            "from host import note\nfrom iridium import on\n@on('go')\ndef go(event): note()"
+        );
+
+        await node.Client.PublishAsync(new IridiumEvent("go"));
+
+        await Until(() => database.Count("iridium_run WHERE packed_instance IS NOT NULL") == 1);
+        Assert.Equal(1, proxy.Count("DELETE FROM iridium_inbox.*short_origin = \\(.*INTO iridium_usage"));
+        Assert.Equal(1, proxy.Count("set_config.*INTO iridium_receipt.*packed_instance = .*INTO iridium_usage"));
+        Assert.Equal(0, proxy.Count("INTO iridium_program"));
+    }
+
+    [Fact]
     public async Task A_deploy_does_not_take_it_for_deleted()
     {
         await BlockAsync();

@@ -60,9 +60,10 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
     /// <summary>About how much it writes.</summary>
     public long Bytes { get; }
 
-    /// <summary>About how many rows it changes. A snapshot can prune a segment of the journal.</summary>
+    /// <summary>About how many rows it changes. It can promote a run, or prune a segment of the journal.</summary>
     public long Rows =>
         4
+        + (Commit.FollowsShort ? ShortRunTable.MaxParts : 0)
         + Commit.Output.Count
         + Commit.Results.Count
         + Commit.Failures.Count
