@@ -5,7 +5,7 @@ namespace Iridium.Actors.Tests.Activations.Parts;
 [Trait("Category", "Core")]
 public sealed class StepPlannerTests
 {
-    private readonly TestActivation _test = TestActivation.Running(isClaimed: false);
+    private readonly TestActivation _test = TestActivation.Running(isClaimed: false, name: "app/iridium.event-1");
     private readonly StepPlanner _planner;
 
     public StepPlannerTests() =>
@@ -51,6 +51,18 @@ public sealed class StepPlannerTests
         Assert.Null(Plan());
         _planner.NoteCommitted();
         Assert.Equal(Pace.Running, Plan()!.Pace);
+    }
+
+    [Fact]
+    public void A_new_event_that_is_repeated_to_the_same_activation_needs_no_commit_before_it()
+    {
+        _test.StepTo(TestActivation.Computing);
+        Request first = _test.RequestOf(TestActivation.Call with { Event = new(1, false) { IsFirstAttempt = true } });
+
+        _planner.NoteRequest(first);
+        _planner.NoteRequest(first with { Attempt = 2 });
+
+        Assert.Equal(Pace.Running, Plan()?.Pace);
     }
 
     [Fact]

@@ -17,12 +17,12 @@ internal sealed class TestActivation
 
     private long _correlation;
 
-    public TestActivation(bool isNew = false, CrashRecord? crashes = null)
+    public TestActivation(bool isNew = false, CrashRecord? crashes = null, string name = "p")
     {
         var template = new Template { File = "p.py" };
         var record = new ProgramRecord(
             7,
-            ProgramId.Create("tenant", "p"),
+            new ProgramId("tenant", name),
             Activation.OriginOf(template, "", Host.Now),
             Epoch: 0,
             new CatalogState { Status = ProgramStatus.Running },
@@ -62,9 +62,9 @@ internal sealed class TestActivation
     public IEnumerable<IResponse> Responses => World.Calls<Reply>("Tell", 1).Select(reply => reply.Body);
 
     /// <summary>Returns an activation whose program is idle after its first step.</summary>
-    public static TestActivation Running(bool isClaimed = true, CrashRecord? crashes = null)
+    public static TestActivation Running(bool isClaimed = true, CrashRecord? crashes = null, string name = "p")
     {
-        var test = new TestActivation(crashes: crashes);
+        var test = new TestActivation(crashes: crashes, name: name);
         test.Steps.Open(test.Loader.Open(null));
         test.Output.Open(0, test.Node);
         test.StepTo(Idle);

@@ -30,6 +30,7 @@ internal sealed class StepPlanner(
     private const int SlicesPerStep = 16;
 
     private readonly Pacer _pacer = new(activation, gate, host);
+    private bool _hasNewEvent;
 
     /// <summary>Whether something has held back the latest step.</summary>
     public bool IsHeldBack => _pacer.Pause is not null;
@@ -39,7 +40,10 @@ internal sealed class StepPlanner(
         // A repeated call may be what crashed another node. It must not run before the catalog shows that this program
         // is active.
         bool mayBeRepeated = request is { Attempt: > 1, Body: Invoke } or { Body: BatchRequest };
-        _pacer.MustCommitFirst |= mayBeRepeated && !row.IsClaimed;
+        // A new event that is repeated here has only waited for a worker, and can still be a short run.
+        _hasNewEvent |=
+            activation.IsOfOneEvent && request is { Attempt: 1, Body: Invoke { Event.IsFirstAttempt: true } };
+        _pacer.MustCommitFirst |= mayBeRepeated && !_hasNewEvent && !row.IsClaimed;
     }
 
     public void NoteAccepted(StepInput.MessageAccepted accepted)
