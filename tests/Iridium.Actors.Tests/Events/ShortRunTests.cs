@@ -145,7 +145,7 @@ public sealed class ShortRunTests : EventTest
     }
 
     [Fact]
-    public async Task A_deploy_does_not_take_it_for_deleted()
+    public async Task Its_version_is_in_use_and_it_is_not_taken_for_deleted()
     {
         await BlockAsync();
 
@@ -153,6 +153,10 @@ public sealed class ShortRunTests : EventTest
 
         Assert.Equal([instance], await Store.Catalog.FindInstancesAsync([instance]));
         Assert.Equal([instance], await Store.Catalog.FindSendingAsync(Client.Tenant, [instance]));
+        Assert.Equal([1], await Store.Deployments.ListUsedVersionsAsync(Client.Tenant, "app"));
+        Assert.Equal(1, (await Store.Deployments.CountInstancesAsync(Client.Tenant, "app", 0)).Single().Instances);
+        Assert.Equal(1, (await Store.Deployments.ListAllUsedAsync()).Single().Instances);
+        Assert.Equal(1, ShortRuns());
     }
 
     [Theory]

@@ -325,7 +325,10 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
     public Packing? Packing { get; init; }
 
     /// <summary>Whether the previous commit <see cref="WasShort"/>, so that the program may lack its rows.</summary>
-    public bool FollowsShort { get; init; }
+    public bool FollowsShort => PromotedRows > 0;
+
+    /// <summary>What it costs to write those, as a number of rows.</summary>
+    public int PromotedRows { get; init; }
 
     /// <summary>Whether it has written only the row of a short run. The store sets it with the commit.</summary>
     public bool WasShort { get; set; }

@@ -43,6 +43,10 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
         WHERE p.origin = o.id AND {StoredStatus.IsAlive("p")}
         """;
 
+    private static readonly SqlText ShortRuns = $"{ShortRunTable.All} AND s.short_origin = o.id";
+
+    private static readonly SqlText IsUsed = $"(EXISTS (SELECT 1 {NotEnded}) OR EXISTS (SELECT 1 {ShortRuns}))";
+
     /// <summary>
     /// Adds a version if it directly follows the latest one. The first creates its tenant if necessary.
     /// </summary>
@@ -146,7 +150,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
     public Task<IReadOnlyList<int>> ListUsedVersionsAsync(string tenant, string name) =>
         database.QueryAsync<int>(
             tenant,
-            $"SELECT DISTINCT o.version {Origins(tenant, name)} AND EXISTS (SELECT 1 {NotEnded}) ORDER BY o.version"
+            $"SELECT DISTINCT o.version {Origins(tenant, name)} AND {IsUsed} ORDER BY o.version"
         );
 
     /// <summary>Reads those of all tenants that are not being deleted, and an index entry for each instance.</summary>
@@ -161,6 +165,10 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
                 FROM iridium_origin o CROSS JOIN iridium_program p {Db.Index("iridium_program_origin")}
                 WHERE p.origin = o.id AND {StoredStatus.IsAlive("p")} AND o.deleted_by IS NULL
                 GROUP BY o.tenant, o.id
+                UNION ALL
+                SELECT o.tenant, o.deployment, o.version, o.template, p.instances, 0
+                FROM (SELECT s.short_origin, COUNT(*) AS instances {ShortRunTable.Visible} GROUP BY s.short_origin) p
+                JOIN iridium_origin o ON o.id = p.short_origin
                 UNION ALL
                 SELECT o.tenant, o.deployment, o.version, o.template, p.instances, p.old_calls
                 FROM (SELECT origin, old_calls, COUNT(*) AS instances
@@ -186,11 +194,11 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
             $"""
             SELECT version, CAST(SUM(instances) AS BIGINT) AS instances, CAST(SUM(rejected) AS BIGINT) AS rejected
             FROM (
-                SELECT o.version, (SELECT COUNT(*) {NotEnded}) AS instances,
+                SELECT o.version, (SELECT COUNT(*) {NotEnded}) + (SELECT COUNT(*) {ShortRuns}) AS instances,
                     (SELECT COUNT(*) FROM iridium_program p {Db.Index("iridium_program_rejection")}
                         WHERE p.origin = o.id AND p.rejection IS NOT NULL AND p.held_version = {rejectedVersion}
                         AND {StoredStatus.IsAlive("p")}) AS rejected
-                {Origins(tenant, name)} AND EXISTS (SELECT 1 {NotEnded})) origins
+                {Origins(tenant, name)} AND {IsUsed}) origins
             GROUP BY version ORDER BY version
             """
         );

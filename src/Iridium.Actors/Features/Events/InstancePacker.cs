@@ -21,6 +21,7 @@ internal sealed class InstancePacker(ProgramRecord record)
     private AcceptedEvent? _event;
     private ProgramRun? _run;
     private ProgramCommit? _previous;
+    private int _promotedRows;
     private bool _hasSent;
 
     public void Note(ProgramEffect effect)
@@ -38,7 +39,7 @@ internal sealed class InstancePacker(ProgramRecord record)
 
     /// <summary>Returns the next commit, with a <see cref="ProgramCommit.Packing"/> if it is to have one.</summary>
     public ProgramCommit Add(ProgramCommit commit) =>
-        _previous = Pack(_previous is { WasShort: true } ? commit with { FollowsShort = true } : commit);
+        _previous = Pack(_previous is { WasShort: true } ? commit with { PromotedRows = _promotedRows } : commit);
 
     private ProgramCommit Pack(ProgramCommit commit)
     {
@@ -68,7 +69,11 @@ internal sealed class InstancePacker(ProgramRecord record)
             return commit with { Packing = new Packing(_run, _packed.ToStored(), mayBeShort), Snapshot = null };
         }
         if (mayBeShort && _run is { Status: RunStatus.Running } && IsRestoredByPromotion(commit, _packed))
+        {
+            // A row weighs as much as a kilobyte. The next commit can read the journal, and write it twice.
+            _promotedRows = 3 + _packed.Entries.Count + _packed.Output.Count + 3 * _packed.CalculateSize() / 1024;
             return commit with { Packing = new Packing(_run, _packed.ToStored(), MayBeShort: true) };
+        }
         if (commit.Snapshot is not null)
             _packed = null;
         return commit;

@@ -154,7 +154,8 @@ internal sealed class ShortRunTable(SqlDatabase database)
         )
             return;
         runs = $"{runs} AND +s.number <= {last}";
-        while (await database.WriteAsync(account, "promote", write => PromoteAsync(write, runs)).ConfigureAwait(false))
+        // A deletion begins with this, and must succeed on a full disk.
+        while (await database.DeleteAsync(account, write => PromoteAsync(write, runs)).ConfigureAwait(false))
             continue;
     }
 

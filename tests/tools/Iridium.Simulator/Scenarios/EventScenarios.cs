@@ -1,4 +1,7 @@
 using Iridium.Actors.Client;
+using Iridium.Actors.Engine.Membership;
+using Iridium.Actors.Engine.Routing;
+using Iridium.Simulator.World;
 
 namespace Iridium.Simulator.Scenarios;
 
@@ -34,7 +37,7 @@ internal static class EventScenarios
             return "done"
         """;
 
-    private const string Handled = "Succeeded|'done'|one\ntwo\n|abc|1";
+    private const string Handled = "node2|Succeeded|'done'|one\ntwo\n|abc|1";
 
     public static Scenario[] All =>
         [
@@ -48,20 +51,29 @@ internal static class EventScenarios
     private static async Task<string[]> HandleAsync(ScenarioRun run, string pause, bool isRead = false)
     {
         const string Finished = "SELECT COUNT(*) FROM iridium_run WHERE ended_at IS NOT NULL";
-        await run.DeployAsync("plain", Plain.Replace("PAUSE", pause));
-        // The node that publishes an event runs its plain handler, and may crash before it replies.
-        _ = run.World.Nodes[1].Client.PublishAsync(new IridiumEvent("go") { Id = "1" });
+        // A small tenant's programs run on its home node, and only the second node can crash.
+        IEnumerable<Peer> hosts = run.World.Nodes[0].Membership.View.Hosts;
+        string tenant = Enumerable
+            .Range(0, 100)
+            .Select(number => $"shop{number}")
+            .First(name => Rendezvous.HomeOf(name, hosts)!.Profile.Alias == ScenarioRun.HomeOfPrograms);
+        IridiumClient client = run.Client.ForTenant(tenant);
+        List<SimulatedNode> writers = [];
+        run.World.Store.Appended += writers.Add;
+        await client.DeployAsync("plain", new ProgramSource(Plain.Replace("PAUSE", pause), "plain.py"));
+        await client.PublishAsync(new IridiumEvent("go") { Id = "1" });
         await run.World.UntilAsync("it has started", () =>
             isRead ? run.Payments.SlowStarts is [_, ..] : run.Payments.Has("a")
         );
-        string name = (await run.Client.ListRunsAsync().SingleAsync()).Program;
-        ProgramHandle program = run.Client.GetProgram(new ProgramId(run.Client.Tenant, name));
+        string name = (await client.ListRunsAsync().SingleAsync()).Program;
+        ProgramHandle program = client.GetProgram(new ProgramId(tenant, name));
         if (isRead)
             await program.DescribeAsync();
         await run.World.UntilAsync("it has ended", () => run.World.Store.Read(Finished) > 0);
-        RunDescription ended = await run.Client.ListRunsAsync().SingleAsync();
+        RunDescription ended = await client.ListRunsAsync().SingleAsync();
         return
         [
+            writers[0].Membership.Alias,
             $"{ended.Status}",
             $"{ended.Result}",
             string.Concat(await program.ReadOutputAsync().Select(chunk => chunk.Text).ToArrayAsync()),

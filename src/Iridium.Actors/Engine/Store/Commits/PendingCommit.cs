@@ -63,7 +63,7 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
     /// <summary>About how many rows it changes. It can promote a run, or prune a segment of the journal.</summary>
     public long Rows =>
         4
-        + (Commit.FollowsShort ? ShortRunTable.MaxParts : 0)
+        + Commit.PromotedRows
         + Commit.Output.Count
         + Commit.Results.Count
         + Commit.Failures.Count
