@@ -8,6 +8,8 @@ namespace Iridium.Actors.Engine.Store;
 /// <summary>Encodes the values that are stored in binary columns.</summary>
 internal static class ColumnCodec
 {
+    public const int TimeBytes = sizeof(long);
+
     // No UTF-8 contains this byte.
     private const byte Utf16Marker = 0xFF;
 
@@ -42,8 +44,9 @@ internal static class ColumnCodec
             }
         });
 
+    /// <param name="bytes">If they are only the first <see cref="TimeBytes"/>, its four texts are empty.</param>
     public static ProgramFailure? DecodeFailure(byte[]? bytes) =>
-        Read(bytes, static reader => new ProgramFailure(
+        Read(bytes is { Length: TimeBytes } ? [.. bytes, 0, 0, 0, 0] : bytes, static reader => new ProgramFailure(
             ReadTime(reader),
             ReadText(reader),
             ReadText(reader),

@@ -150,8 +150,11 @@ internal sealed class DeploymentStates(SqlDatabase database)
         );
         if (page.Count == 0)
         {
-            if (await ExistsAsync(transaction, pause))
-                RunTable.CloseOfNames(transaction, pause.Tenant, pause.Deployment!, WasDisabled);
+            if (
+                await ExistsAsync(transaction, pause)
+                && await RunTable.CloseOfNamesAsync(transaction, pause.Tenant, pause.Deployment!, WasDisabled)
+            )
+                return true;
             transaction.Add($"UPDATE iridium_pause SET reason = 'disabled' WHERE id = {pause.Id}");
             return false;
         }

@@ -223,14 +223,28 @@ internal sealed class RunTable(SqlDatabase database)
             """;
 
     /// <summary>Finishes the runs that were left to the names of a deployment, which will have no successors.</summary>
-    public static void CloseOfNames(SqlTransaction transaction, long tenant, string deployment, string reason)
+    /// <returns>Whether there may be more than the page that it has finished.</returns>
+    public static async ValueTask<bool> CloseOfNamesAsync(
+        SqlTransaction transaction,
+        long tenant,
+        string deployment,
+        string reason
+    )
     {
-        SqlText runs = $"""
+        SqlText all = $"""
             tenant = {tenant} AND instance < 0 AND instance IS NOT NULL AND {Db.Unindexed("deployment")} = {deployment}
             """;
+        long[] page =
+        [
+            .. await transaction.QueryAsync<long>(
+                $"SELECT number FROM {ByInstance} WHERE {all} LIMIT {TransactionSize.PageRows}"
+            ),
+        ];
+        SqlText runs = $"{all} AND +number IN {page}";
         Withdraw(transaction, tenant, runs);
         transaction.Add($"DELETE FROM {ByInstance} WHERE {runs} AND +event IS NULL");
         transaction.Add($"UPDATE {ByInstance} SET instance = NULL, {Closed(reason, Db.Now)} WHERE {runs}");
+        return page.Length == TransactionSize.PageRows;
     }
 
     /// <summary>Removes the runs that were left to some names.</summary>

@@ -80,6 +80,58 @@ public sealed class PagingTests : StoreTest
     }
 
     [Fact]
+    public async Task Programs_with_large_rows_do_not_keep_the_sweep_from_going_on()
+    {
+        var failed = Passivated with { LastFailure = new(Now, "f", "Error", new string('x', 1 << 20), "") };
+        for (int name = 0; name < 20; name++)
+            await CommitAsync(
+                Append(await CreateAsync($"p{name}", failed), 2) with
+                {
+                    Output = [new(0, Now, "x", false)],
+                }
+            );
+
+        await SweepAsync(Now.AddDays(30));
+
+        Assert.Equal(
+            (0, 0),
+            (Database.Count("iridium_output"), Database.Count("iridium_program WHERE oldest_at IS NOT NULL"))
+        );
+    }
+
+    [Fact]
+    public async Task The_sweep_goes_on_beyond_a_gap_in_the_history()
+    {
+        await CreateWithHistoryAsync(snapshotAt: sequence => sequence % Segment == 0);
+        Database.Execute("UPDATE iridium_program SET oldest_at = created_at");
+        Database.Execute($"DELETE FROM iridium_journal WHERE sequence BETWEEN {Segment + 1} AND {9 * Segment}");
+        Database.Execute("DELETE FROM iridium_output");
+
+        await SweepAsync(Now.AddDays(30));
+
+        Assert.Equal(Segment, Database.Count("iridium_journal"));
+    }
+
+    [Fact]
+    public async Task Many_runs_that_were_left_to_names_end_with_their_deployment()
+    {
+        await DeployAsync("app");
+        Database.Execute(
+            $"""
+            {Numbers} INSERT INTO iridium_run (tenant, deployment, program, key, status, instance, event, started_at,
+                ended_at, cause)
+            SELECT tenant, name, 'app/' || i, i, 'failed', -i, i, deployed_at, deployed_at, @bytes
+            FROM iridium_deployment, n
+            """,
+            [0]
+        );
+
+        Assert.True(await DeleteDeploymentAsync("app"));
+
+        Assert.Equal(Rows, Database.Count("iridium_run WHERE status = 'dismissed'"));
+    }
+
+    [Fact]
     public async Task The_keys_of_many_results_are_read()
     {
         ProgramRecord program = await CreateAsync("p");

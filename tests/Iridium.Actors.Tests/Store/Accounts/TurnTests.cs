@@ -25,6 +25,22 @@ public sealed class TurnTests : StoreTest
 
         await RunAsync("quiet", isWrite);
         await RunAsync(NodeTask.Settings, isWrite);
+        await RunAsync(SqlAccount.For(NodeTask.Settings, "noisy"), isWrite);
+
+        Assert.DoesNotContain(flood, one => one.IsCompleted);
+        held.SetResult();
+        await Task.WhenAll(flood);
+    }
+
+    [Fact]
+    public async Task Reads_of_one_tenants_usage_do_not_hold_up_those_of_another()
+    {
+        await _database.OpenAsync();
+        var tenants = new TenantTable(_database);
+        TaskCompletionSource held = _database.HoldNext();
+        Task[] flood = [tenants.FindAsync("noisy"), tenants.ListUsageAsync("noisy")];
+
+        await tenants.FindAsync("quiet").WaitAsync(TestNode.Patience);
 
         Assert.DoesNotContain(flood, one => one.IsCompleted);
         held.SetResult();

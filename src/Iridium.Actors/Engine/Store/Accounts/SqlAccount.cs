@@ -5,7 +5,7 @@ internal sealed class SqlAccount
 {
     private SqlAccount(object owner) => Owner = owner;
 
-    /// <summary>The name of a tenant, an array of such names, or a <see cref="NodeTask"/>.</summary>
+    /// <summary>The name of a tenant, an array of such names, a <see cref="NodeTask"/>, or one with a name.</summary>
     public object Owner { get; }
 
     /// <summary>The tenant of each part; none for a task of the node.</summary>
@@ -24,6 +24,12 @@ internal sealed class SqlAccount
     /// <summary>Returns the account of work that concerns either one tenant or, if that is null, all.</summary>
     public static SqlAccount Of(string? tenant, NodeTask forAll) => new(tenant ?? (object)forAll);
 
+    /// <summary>
+    /// Returns the account of a task for one tenant. It waits neither behind that tenant's own transactions, nor behind
+    /// the same task for other tenants.
+    /// </summary>
+    public static SqlAccount For(NodeTask task, string tenant) => new((task, tenant));
+
     public override string ToString() =>
-        Owner is NodeTask task ? $"the node's task {task}" : $"the tenant {string.Join(", ", Tenants.Distinct())}";
+        Tenants is [] ? $"the node's task {Owner}" : $"the tenant {string.Join(", ", Tenants.Distinct())}";
 }

@@ -24,13 +24,17 @@ internal sealed class TransactionSize
     private const long MaxValueBytes = Bound / 8;
 
     private long _boundedBytes;
+    private long _changes;
 
     public long Rows { get; private set; }
 
     public long Bytes { get; private set; }
 
-    /// <summary>Whether the statements that have run fill a page.</summary>
-    public bool IsFull => FairQueue.CostOf(Rows, Bytes) >= Page;
+    /// <summary>
+    /// Whether it has changed a page of rows. What it has only read does not count, because a repetition would read
+    /// that again, and never end.
+    /// </summary>
+    public bool HasChangedPage => _changes >= PageRows;
 
     /// <summary>The statement during which it has exceeded the bound; null if it has not.</summary>
     public SqlTemplate? ExceededBy { get; private set; }
@@ -39,6 +43,12 @@ internal sealed class TransactionSize
     {
         Bytes += bytes;
         _boundedBytes += Math.Min(bytes, MaxValueBytes);
+    }
+
+    public void AddChanges(long rows, SqlText statement)
+    {
+        _changes += rows;
+        AddRows(rows, statement);
     }
 
     /// <summary>Adds rows of a statement, after their values.</summary>

@@ -7,22 +7,29 @@ using Iridium.Actors.Features.Runs;
 namespace Iridium.Actors.Engine.Store;
 
 /// <summary>A catalog row that this transaction has locked.</summary>
+/// <param name="Record">
+/// It lacks its tasks, its long texts, and all of its last failure but the time, because a page of programs could
+/// otherwise have hundreds of megabytes. So it must not be written back.
+/// </param>
 internal sealed record LockedProgram(long Instance, long Tenant, long Origin, ProgramRecord Record);
 
 /// <summary>Reads and writes single rows of the catalog.</summary>
 internal static class CatalogTable
 {
     /// <summary>What <see cref="Read"/> needs from a program <c>p</c> and its origin <c>o</c>.</summary>
-    public static readonly SqlText Columns = $"""
-        p.instance, p.name, o.deployment, o.version, o.template, o.image, o.kind, p.created_at, p.epoch, p.status,
-        p.owner, p.wake_at, p.ended_at, p.exit_code, p.restarts, p.calls, p.fuel, p.memory_bytes, p.failures, p.crashes,
-        p.detail, p.tasks, p.last_failure, p.held_version, p.rejection, p.reserved_until, p.waits_at,
-        p.labels, p.preferred_node, p.sender, p.previous_deletion, p.started_by, p.parent,
-        p.parent_sender, p.old_calls, {PauseTable.OfProgram} AS pause,
-        {DeploymentStates.Of($"p.tenant", $"o.deployment")} AS deployment_state,
-        (SELECT COUNT(*) {RunRepairs.FailedOf($"p.instance")}) AS open_failures,
-        {RunRepairs.Columns}
-        """;
+    public static readonly SqlText Columns = $"{SmallColumns}, p.detail, p.tasks, p.last_failure, p.rejection";
+
+    private static SqlText SmallColumns =>
+        $"""
+            p.instance, p.name, o.deployment, o.version, o.template, o.image, o.kind, p.created_at, p.epoch, p.status,
+            p.owner, p.wake_at, p.ended_at, p.exit_code, p.restarts, p.calls, p.fuel, p.memory_bytes, p.failures,
+            p.crashes, p.held_version, p.reserved_until, p.waits_at,
+            p.labels, p.preferred_node, p.sender, p.previous_deletion, p.started_by, p.parent,
+            p.parent_sender, p.old_calls, {PauseTable.OfProgram} AS pause,
+            {DeploymentStates.Of($"p.tenant", $"o.deployment")} AS deployment_state,
+            (SELECT COUNT(*) {RunRepairs.FailedOf($"p.instance")}) AS open_failures,
+            {RunRepairs.Columns}
+            """;
 
     /// <summary>
     /// A condition on a row of <c>iridium_program</c>: neither its deployment nor its tenant has been deleted. Every
@@ -127,7 +134,9 @@ internal static class CatalogTable
         );
         return await transaction.QueryAsync(
             $"""
-            SELECT p.tenant, p.origin, COALESCE(t.name, '') AS tenant_name, {Columns}
+            SELECT p.tenant, p.origin, COALESCE(t.name, '') AS tenant_name, {SmallColumns},
+                NULL AS tasks, NULL AS rejection, CASE WHEN length(p.detail) < 256 THEN p.detail END AS detail,
+                substr(p.last_failure, 1, {ColumnCodec.TimeBytes:literal}) AS last_failure
             FROM iridium_program p JOIN iridium_origin o ON o.id = p.origin JOIN iridium_tenant t ON t.id = p.tenant
                 WHERE p.instance IN {instances}
             """,

@@ -73,7 +73,11 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
 
     private Task<CommitOutcome> Enqueue(ProgramCommit commit)
     {
-        var pending = new PendingCommit(commit) { QueuedAt = database.Environment.Elapsed };
+        var pending = new PendingCommit(commit)
+        {
+            QueuedAt = database.Environment.Elapsed,
+            EvictedChunks = OutputTable.MostEvicted(commit, options.MaxOutputCharacters),
+        };
         CommitQueue.Batch? batch;
         // In two steps, commits that arrive together would share a batch although lanes are free.
         lock (_gate)

@@ -13,7 +13,7 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
     private const long RowBytes = 200;
 
     /// <summary>About how many entries a small program writes between two snapshots.</summary>
-    private const long SegmentRows = 512;
+    public const int SegmentRows = 512;
 
     public PendingCommit(ProgramCommit commit)
         : base(TaskCreationOptions.RunContinuationsAsynchronously)
@@ -69,7 +69,11 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
         + Commit.Failures.Count
         + Commit.CallWatches.Count
         + 2 * (Commit.Runs.Count + Commit.AcceptedEvents.Count + Commit.SettledHostCalls.Count)
-        + Math.Min(Snapshot?.SequenceNr ?? 0, SegmentRows);
+        + Math.Min(Snapshot?.SequenceNr ?? 0, 2 * SegmentRows)
+        + EvictedChunks;
+
+    /// <inheritdoc cref="OutputTable.MostEvicted"/>
+    public int EvictedChunks { get; init; }
 
     /// <summary>The size of its failed runs, which stay until someone repairs or dismisses them.</summary>
     public long FailureBytes =>

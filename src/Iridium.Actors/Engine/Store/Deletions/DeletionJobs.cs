@@ -119,7 +119,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
         return job with { Description = deletion with { CancelledEvents = waiting } };
     }
 
-    /// <returns>It is not done if it has only deleted a page of the events, or promoted one of runs.</returns>
+    /// <returns>It is not done if it has only deleted a page of the events, or changed one of runs.</returns>
     private static async ValueTask<(bool IsDone, JobRecord? Job)> HideDeploymentAsync(
         SqlTransaction transaction,
         JobRecord job,
@@ -133,6 +133,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
         if (
             !await EventRouter.TryCancelAsync(transaction, id, name, "Its deployment was deleted.")
             || await ShortRunTable.PromoteAsync(transaction, ShortRunTable.Of($"{id}", name))
+            || await RunTable.CloseOfNamesAsync(transaction, id, name, "Its deployment was deleted.")
         )
         {
             await JobTable.RequireRoomAsync(transaction, job, maxJobs);
@@ -146,7 +147,6 @@ internal sealed class DeletionJobs(SqlDatabase database)
         if (versions.Changes + origins.Changes == 0)
             return (true, await JobTable.JoinAsync(transaction, job));
         FailureTable.HideDeployment(transaction, id, name);
-        RunTable.CloseOfNames(transaction, id, name, "Its deployment was deleted.");
         await JobTable.CancelForDeletionAsync(transaction, job);
         BatchTable.Erase(transaction, job.Description.Tenant, name);
         await JobTable.RequireRoomAsync(transaction, job, maxJobs);

@@ -240,11 +240,11 @@ internal sealed class Deletions(SqlDatabase database)
         {
             TenantTable.Lock(transaction, script.Tenant);
             DeploymentTable.Delete(transaction, script.Tenant, script.Record.Origin.Deployment);
-            // The programs that it has started outlive its deployment, and so its pause.
-            PauseTable.Unpark(transaction, script.Tenant);
         }
-        foreach (string tenant in scripts.Select(script => script.Record.Id.Tenant).Distinct())
-            Revisions.Advance(transaction, tenant);
+        List<LockedProgram> ofEachTenant = [.. scripts.DistinctBy(script => script.Tenant)];
+        // The programs that a script has started outlive its deployment, and so its pause.
+        ofEachTenant.ForEach(script => PauseTable.Unpark(transaction, script.Tenant));
+        ofEachTenant.ForEach(script => Revisions.Advance(transaction, script.Record.Id.Tenant));
     }
 
     /// <summary>Takes programs out of the catalog and of their tenants' usage, and tells nobody.</summary>

@@ -220,9 +220,9 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
                 DateTimeOffset? oldestAt = kept?.Timestamp ?? (mayWait ? postponed : null);
                 transaction.Add($"UPDATE iridium_program SET oldest_at = {oldestAt} WHERE instance = {instance}");
                 if (!mayWait)
-                    HistoryRetention.Prune(transaction, instance, history.Rows);
+                    HistoryRetention.Prune(transaction, instance, history.Rows, TransactionSize.PageRows);
                 await transaction.FlushAsync();
-                if (transaction.Size!.IsFull)
+                if (transaction.Size!.HasChangedPage)
                 {
                     // The program may have more, so the next page begins with it.
                     transaction.Add(

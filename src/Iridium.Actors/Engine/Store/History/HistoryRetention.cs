@@ -102,12 +102,13 @@ internal static class HistoryRetention
     /// </summary>
     public static async ValueTask DropBeforeAsync(SqlTransaction transaction, long instance, DateTimeOffset cutoff)
     {
+        SqlText entries = $"FROM iridium_journal WHERE {Owned.By(instance)}";
         SqlText isOld = $"{Owned.ByOuter} AND written_at < {cutoff}";
         long start = await transaction.FindAsync<long>(
             $"""
             SELECT (SELECT MIN(sequence) FROM iridium_snapshot WHERE {Owned.ByOuter}
                 AND sequence <= history_end AND (written_at >= {cutoff} OR sequence = history_end
-                    OR sequence >= {EndOfPage($"FROM iridium_journal WHERE {Owned.By(instance)}")}))
+                    OR sequence >= {EndOfPage(entries, TransactionSize.PageRows)}))
             FROM iridium_program WHERE instance = {instance}
                 AND (EXISTS (SELECT 1 FROM iridium_snapshot WHERE {isOld})
                     OR EXISTS (SELECT 1 FROM iridium_journal WHERE {isOld}))
@@ -147,6 +148,7 @@ internal static class HistoryRetention
         SqlTransaction transaction,
         long instance,
         List<HistoryBounds> found,
+        int pageRows,
         HistoryBounds? waiting = null
     )
     {
@@ -178,13 +180,13 @@ internal static class HistoryRetention
         // Both statements find the same end, because the first changes no entry and keeps that snapshot.
         SqlText end = $"""
             (SELECT COALESCE(MIN(s.sequence), {start}) FROM iridium_snapshot s
-                WHERE {Owned.By(instance)} AND s.sequence >= {EndOfPage(oldEntries)})
+                WHERE {Owned.By(instance)} AND s.sequence >= {EndOfPage(oldEntries, pageRows)})
             """;
         transaction.Add($"DELETE {oldSnapshots} AND sequence < {end}");
         transaction.Add($"DELETE {oldEntries} AND sequence <= {end}");
     }
 
     /// <summary>Returns where the first page of some entries ends. A deletion goes on to the next snapshot.</summary>
-    private static SqlText EndOfPage(SqlText entries) =>
-        $"((SELECT sequence {entries} ORDER BY sequence LIMIT 1) + {TransactionSize.PageRows:literal})";
+    private static SqlText EndOfPage(SqlText entries, int rows) =>
+        $"(SELECT sequence {entries} ORDER BY sequence LIMIT 1 OFFSET {rows:literal})";
 }

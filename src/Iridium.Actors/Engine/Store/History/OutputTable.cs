@@ -29,8 +29,14 @@ internal sealed class OutputTable(SqlDatabase database)
         if (!keepsLast)
             transaction.Add(SaveEnd(instance, $"{last.End}"));
         if (last.End > maxCharacters)
-            transaction.Add(Deletion(instance, last.End - maxCharacters, TransactionSize.PageRows));
+            transaction.Add(Deletion(instance, last.End - maxCharacters, MostEvicted(commit, maxCharacters)));
     }
+
+    /// <summary>The most chunks that a commit removes to make room. Each can have a single character.</summary>
+    public static int MostEvicted(ProgramCommit commit, int maxCharacters) =>
+        commit.Output is [var first, ..] && commit.Output[^1].End is var end && end > maxCharacters
+            ? (int)Math.Min(end - first.Offset + 1, TransactionSize.PageRows)
+            : 0;
 
     /// <summary>Returns when a commit's output begins; null if it has none.</summary>
     public static DateTimeOffset? TimeOf(ProgramCommit commit) =>

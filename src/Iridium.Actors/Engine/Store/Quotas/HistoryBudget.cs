@@ -42,13 +42,13 @@ internal sealed class HistoryBudget(SqlDatabase database, StorageScan scan)
             {
                 while (
                     await database
-                        .DeleteAsync(NodeTask.Housekeeping, write => PruneAsync(write, some, cutoff))
+                        .DeleteAsync(scan.Account, write => PruneAsync(write, some, cutoff))
                         .ConfigureAwait(false)
                 )
                     continue;
             }
         }
-        await new Deletions(database).PurgeTenantAsync(NodeTask.Housekeeping, scan.Tenant).ConfigureAwait(false);
+        await new Deletions(database).PurgeTenantAsync(scan.Account, scan.Tenant).ConfigureAwait(false);
     }
 
     /// <returns>Whether it has stopped after a page.</returns>
@@ -76,7 +76,7 @@ internal sealed class HistoryBudget(SqlDatabase database, StorageScan scan)
             if (program.Record.OpenFailures == 0)
                 await HistoryRetention.DropBeforeAsync(transaction, program.Instance, cutoff);
             await transaction.FlushAsync();
-            if (transaction.Size!.IsFull)
+            if (transaction.Size!.HasChangedPage)
                 return true;
         }
         Deletions.Delete(transaction, programs.FindAll(program => ended.Contains(program.Instance)));

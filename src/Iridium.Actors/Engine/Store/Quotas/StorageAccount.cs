@@ -412,7 +412,7 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, FairSe
 
     private Task<TenantRow?> ReadTenantAsync() =>
         database.FindAsync<TenantRow>(
-            NodeTask.Housekeeping,
+            SqlAccount.For(NodeTask.Housekeeping, tenant),
             $"""
             SELECT id, stored_bytes, history_bytes, COALESCE(max_history_bytes, max_stored_bytes) AS budget, ceiling
             FROM iridium_tenant WHERE name = {tenant}
@@ -421,7 +421,7 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, FairSe
 
     private Task<int> SaveAsync(long id, StorageCount count, long? ceiling) =>
         database.ExecuteAsync(
-            NodeTask.Housekeeping,
+            SqlAccount.For(NodeTask.Housekeeping, tenant),
             "count",
             $"""
             UPDATE iridium_tenant SET stored_bytes = {count.Stored}, history_bytes = {count.History},

@@ -34,6 +34,8 @@ internal sealed class StorageScan(SqlDatabase database, FairSemaphore<string> pe
 
     public long Tenant => tenant;
 
+    public SqlAccount Account { get; } = SqlAccount.For(NodeTask.Housekeeping, name);
+
     public async Task<StorageCount> CountAsync()
     {
         Dictionary<string, long> deployments = [];
@@ -112,7 +114,7 @@ internal sealed class StorageScan(SqlDatabase database, FairSemaphore<string> pe
     private async Task<T> MeasureAsync<T>(Func<SqlTransaction, ValueTask<T>> body)
     {
         using var permit = await permits.TakeAsync(name).ConfigureAwait(false);
-        return await database.ReadAsync(NodeTask.Housekeeping, body).ConfigureAwait(false);
+        return await database.ReadAsync(Account, body).ConfigureAwait(false);
     }
 
     /// <summary>Measures the rows that are not part of a program.</summary>

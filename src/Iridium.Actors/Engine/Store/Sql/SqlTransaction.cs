@@ -145,7 +145,7 @@ internal class SqlStatement(SqlText sql)
         set
         {
             field = value;
-            Size?.AddRows(ReturnsRows && !IsCounted ? 0 : Math.Max(0, value), Sql);
+            Size?.AddChanges(ReturnsRows && !IsCounted ? 0 : Math.Max(0, value), Sql);
         }
     }
 

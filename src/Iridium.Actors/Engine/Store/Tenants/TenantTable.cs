@@ -67,7 +67,11 @@ internal sealed class TenantTable(SqlDatabase database)
     );
 
     public Task<TenantDescription?> FindAsync(string tenant) =>
-        database.FindAsync(NodeTask.Administration, $"{Select} WHERE name = {tenant} AND NOT is_provisional", Read);
+        database.FindAsync(
+            SqlAccount.For(NodeTask.Administration, tenant),
+            $"{Select} WHERE name = {tenant} AND NOT is_provisional",
+            Read
+        );
 
     public Task<IReadOnlyList<TenantDescription>> ListAsync(string? after, int limit) =>
         database.QueryAsync(
@@ -164,7 +168,7 @@ internal sealed class TenantTable(SqlDatabase database)
     /// <summary>Returns the rows of a tenant's usage. A deployment can have several.</summary>
     public Task<IReadOnlyList<DeploymentUsage>> ListUsageAsync(string tenant) =>
         database.QueryAsync(
-            NodeTask.Administration,
+            SqlAccount.For(NodeTask.Administration, tenant),
             $"SELECT deployment, calls, fuel FROM iridium_usage WHERE tenant = {RowOf(tenant)}",
             row => new DeploymentUsage(row.Text("deployment"), row.Long("calls"), row.Long("fuel"))
         );

@@ -41,7 +41,7 @@ internal sealed record TenantView
     public static async Task<TenantView> ReadAsync(SqlDatabase database, string tenant, TenantView? current)
     {
         var (settings, rows) = await database
-            .ReadAsync(NodeTask.Settings, Read, tenant, nameof(TenantView))
+            .ReadAsync(SqlAccount.For(NodeTask.Settings, tenant), Read, tenant, nameof(TenantView))
             .ConfigureAwait(false);
         if (settings.Rows is not [var view])
             return new TenantView();

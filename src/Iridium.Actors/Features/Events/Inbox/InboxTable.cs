@@ -45,17 +45,23 @@ internal sealed class InboxTable(SqlDatabase database)
 
     private readonly Batcher<Reading, Func<InboxPage>> _reads = new(database, database.Lanes, (shared, readings) =>
         database.ReadEachAsync(shared, "inbox", readings, Read)
-    );
+    )
+    {
+        BytesOf = reading => reading.IsLarge ? TransactionSize.Page : PageRows * MaxSmallBytes,
+    };
 
     // On SQLite, the commits of all tenants would queue behind a transaction for each refusal.
-    private readonly Batcher<Func<SqlTransaction, SqlStatement>, SqlStatement> _writes = new(
+    private readonly Batcher<(SqlText Change, int MaxRows), SqlStatement> _writes = new(
         database,
         lanes: 1,
         (shared, all) =>
             database.WriteAsync(shared, "inbox", write =>
-                ValueTask.FromResult(Array.ConvertAll(all, change => change(write)))
+                ValueTask.FromResult(Array.ConvertAll(all, one => write.Add(one.Change)))
             )
-    );
+    )
+    {
+        BytesOf = one => FairQueue.CostOf(one.MaxRows, bytes: 0),
+    };
 
     private sealed record Reading(InboxQueue Queue, long From, bool IsLarge);
 
@@ -182,13 +188,14 @@ internal sealed class InboxTable(SqlDatabase database)
                 THEN {due} ELSE {Db.NowPlus(Grace)} END
                 """;
         }
-        return WriteAsync(row.Target.Tenant, transaction => transaction.Add(
-                $"""
-                UPDATE iridium_inbox SET state = {postponement.State}, due_at = {due},
-                    attempts = attempts + 1, revision = revision + 1, reason = {postponement.Reason}
-                WHERE {Db.Rows(Unchanged(row))}
-                """
-            ));
+        return WriteAsync(
+            row.Target.Tenant,
+            $"""
+            UPDATE iridium_inbox SET state = {postponement.State}, due_at = {due},
+                attempts = attempts + 1, revision = revision + 1, reason = {postponement.Reason}
+            WHERE {Db.Rows(Unchanged(row))}
+            """
+        );
     }
 
     /// <summary>Takes the due times from a page of the events that follow a postponed one.</summary>
@@ -201,12 +208,14 @@ internal sealed class InboxTable(SqlDatabase database)
                 AND position >= {Math.Max(from, first.Position)} AND number <> {first.Number} AND state = 'due'
             LIMIT {MaxChangedRows:literal} {Db.SkipLocked}
             """;
-        return WriteAsync(first.Target.Tenant, transaction => transaction.Add(
-                $"""
-                UPDATE iridium_inbox SET state = 'queued', due_at = NULL
-                WHERE EXISTS (SELECT 1 {Unchanged(first)}) AND {Db.Rows(followers)}
-                """
-            ));
+        return WriteAsync(
+            first.Target.Tenant,
+            $"""
+            UPDATE iridium_inbox SET state = 'queued', due_at = NULL
+            WHERE EXISTS (SELECT 1 {Unchanged(first)}) AND {Db.Rows(followers)}
+            """,
+            MaxChangedRows
+        );
     }
 
     /// <summary>Records that a notice has been delivered.</summary>
@@ -218,9 +227,7 @@ internal sealed class InboxTable(SqlDatabase database)
             $"UPDATE iridium_inbox SET state = 'delivered', due_at = NULL",
             $"DELETE FROM iridium_inbox"
         );
-        return WriteAsync(notice.Target.Tenant, transaction =>
-            transaction.Add($"{change} WHERE {Db.Rows(Unchanged(notice))}")
-        );
+        return WriteAsync(notice.Target.Tenant, $"{change} WHERE {Db.Rows(Unchanged(notice))}");
     }
 
     /// <summary>Returns the ranges that have due rows, and in the same statement what else is due.</summary>
@@ -417,6 +424,6 @@ internal sealed class InboxTable(SqlDatabase database)
         };
     }
 
-    private async Task<bool> WriteAsync(string tenant, Func<SqlTransaction, SqlStatement> change) =>
-        (await _writes.RunAsync(tenant, change).ConfigureAwait(false)).Changes > 0;
+    private async Task<bool> WriteAsync(string tenant, SqlText change, int maxRows = 1) =>
+        (await _writes.RunAsync(tenant, (change, maxRows)).ConfigureAwait(false)).Changes > 0;
 }
