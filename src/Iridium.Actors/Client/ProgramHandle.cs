@@ -353,15 +353,17 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     {
         if (id.Node is not null)
             throw new ProgramRejectedException($"{id} is an unnamed script, and only services have open failures.");
-        ProgramRecord record = await FindAsync(cancellationToken).ConfigureAwait(false);
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        if (record is { State.Status.IsFinal: true, OpenFailures: 0 })
+        long left = await store.DismissLeftAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (await store.FindWithPackedAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false) is not { } record)
+            return left > 0 ? left : throw NotFound();
+        if (left == 0 && record is { State.Status.IsFinal: true, OpenFailures: 0 })
             throw new ProgramRejectedException(
                 $"The program '{id}' has ended, so its status is final. Delete it if you no longer need it."
             );
         long dismissed = await store.DismissAsync(record).WaitAsync(cancellationToken).ConfigureAwait(false);
         node.Inbox.NudgeNotices(id.Tenant);
-        return dismissed;
+        return left + dismissed;
     }
 
     private async Task EndFaultAsync(bool skip, CancellationToken cancellationToken)

@@ -104,9 +104,10 @@ internal sealed class RuntimeExecutor
     /// <summary>
     /// Whether it is an instance that has ended with <c>delete=True</c>, which a new call starts again.
     /// </summary>
-    /// <remarks>A child program is started again only by <c>start()</c>.</remarks>
-    public bool IsNameFree =>
-        HasEnded && _host.Ending.FreesName && _context.Id.Name.Split('/')[0] == _context.Template.Deployment;
+    public bool IsNameFree => MayStartAgain && _host.Ending.FreesName;
+
+    /// <summary>Whether it has ended, and is no child program, which only <c>start()</c> starts again.</summary>
+    public bool MayStartAgain => HasEnded && _context.Id.Name.Split('/')[0] == _context.Template.Deployment;
 
     /// <summary>
     /// Whether the program has been started again, and has not run since. It has no state that an upgrade must keep.

@@ -208,6 +208,7 @@ internal sealed class RetryBuilder(
             {
                 Key = Failure.Run,
                 Status = RunStatus.Retried,
+                IsObserved = Failure is not { IsFailure: true, IsUnobserved: true },
             };
         // A background task has no run until it fails again.
         if (!attempt.IsWaiting && Failure.Call is not null)

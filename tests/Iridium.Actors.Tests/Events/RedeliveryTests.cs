@@ -304,6 +304,97 @@ public sealed class RedeliveryTests : EventTest
     }
 
     [Fact]
+    public async Task A_dismissed_run_cannot_be_retried_after_its_row_has_gone()
+    {
+        await StartNodeAsync();
+        ProgramHandle app = await DeployAsync("app", "def go(): 1 / 0");
+        await app.SendAsync("go", []);
+        await RunsAsync(RunStatus.Failed, 1);
+        await app.DismissFailuresAsync();
+
+        Database.Execute("DELETE FROM iridium_run");
+
+        var rejected = await Assert.ThrowsAsync<RetryRejectedException>(() => app.RetryAsync());
+        Assert.Equal(RetryRejection.NoFailure, rejected.Reason);
+    }
+
+    [Fact]
+    public async Task An_event_is_not_repeated_while_its_timer_is_being_repaired()
+    {
+        await DeployAsync("app", "def ring(): 1 / 0\n" + Handler("copy", PerSubject, "send(ring, after=0.01)"));
+        await PublishAllAsync("x");
+        await RunsAsync(RunStatus.Failed, 1);
+        await App.SetStateAsync(DeploymentState.Paused);
+        var again = new RedeliveryOptions { Event = (await Client.ListEventsAsync().FirstAsync()).Id, Again = true };
+
+        Assert.Equal(1, await RedeliverAsync(again));
+
+        Assert.Equal(0, await RedeliverAsync(again));
+    }
+
+    [Fact]
+    public async Task A_redelivered_timer_does_not_revive_a_child()
+    {
+        await StartNodeAsync();
+        const string Child = "from iridium import send\ndef ring(): 1 / 0\ndef arm(): send(ring, after=0.01)";
+        const string Parent = "from iridium import start\nimport child\ndef go(): start(child, name='kid').arm()";
+        await (await Host.DeployAsync("app", Parent, modules: ("child", Child))).Call("go");
+        await RunsAsync(RunStatus.Failed, 1);
+        ProgramHandle child = Client.GetProgram(
+            (await Client.ListRunsAsync(new() { Status = RunStatus.Failed }).SingleAsync()).Program
+        );
+        await child.TerminateAsync();
+
+        Assert.Equal(1, await RedeliverAsync(All with { Again = true }));
+
+        await RunsAsync(RunStatus.Failed, 1);
+        Assert.Contains(
+            "not delivered",
+            (await Client.ListRunsAsync(new() { Status = RunStatus.Failed }).SingleAsync()).Reason
+        );
+    }
+
+    [Theory, InlineData("redeliver"), InlineData("dismiss"), InlineData("export")]
+    public async Task A_failed_send_stays_repairable_although_its_sender_gets_no_successor(string way)
+    {
+        await StartNodeAsync();
+        ProgramHandle app = await DeployAsync("app", "def go(): send(instance('other').take, 'x')");
+        await app.Call("go");
+        await RunsAsync(RunStatus.Failed, 1);
+        await app.TerminateAsync();
+        ProgramStore store = Host.Services.Session.Store!;
+        await store.Deletions.DeleteProgramAsync((await store.FindProgramAsync(app.Id))!, isReplacement: true);
+        await DeployAsync("other", "def take(text): note(text)");
+
+        if (way == "dismiss")
+            Assert.Equal(1, await app.DismissFailuresAsync());
+        else if (way == "export")
+            await Client.ForTenant("target").ImportAsync(await Client.ExportAsync(new ExportOptions()));
+        else
+            Assert.Equal(1, await RedeliverAsync(All with { Again = true }));
+
+        await RunsAsync(RunStatus.Queued, 0);
+        Assert.Equal(way == "export" ? 2 : 0, Database.Count("iridium_run WHERE status = 'failed'"));
+    }
+
+    [Fact]
+    public async Task A_redelivered_send_waits_for_a_disabled_target()
+    {
+        await StartNodeAsync();
+        await (await DeployAsync("app", "def go(): send(instance('other').take, 'x')")).Call("go");
+        await RunsAsync(RunStatus.Failed, 1);
+        await DeployAsync("other", "def take(text): note(text)");
+        await Client.GetDeploymentHandle("other").SetStateAsync(DeploymentState.Disabled);
+
+        Assert.Equal(1, await RedeliverAsync(All with { Again = true }));
+
+        await Until(() => Database.Count("iridium_inbox WHERE kind = 'call' AND reason IS NULL") == 0);
+        Assert.Empty(await FailedSendsAsync());
+        await Client.GetDeploymentHandle("other").SetStateAsync(DeploymentState.Active);
+        await NotesAsync("x");
+    }
+
+    [Fact]
     public async Task A_failed_send_fails_again_until_its_target_exists()
     {
         await DeployAsync("app", Handler("copy", PerSubject, "send(instance('other').take, event.data)"));

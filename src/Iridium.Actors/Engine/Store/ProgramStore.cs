@@ -200,6 +200,10 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
             return locked.Record.OpenFailures;
         });
 
+    /// <inheritdoc cref="RunRepairs.DismissLeftAsync"/>
+    public Task<int> DismissLeftAsync(ProgramId name) =>
+        database.WriteAsync(name.Tenant, "dismiss", transaction => RunRepairs.DismissLeftAsync(transaction, name));
+
     /// <inheritdoc cref="Redeliveries.RefuseAsync"/>
     public Task<bool> RefuseCallAsync(InboxRow call, Failed refusal) =>
         database.WriteAsync(call.Target.Tenant, "inbox", transaction =>

@@ -102,7 +102,8 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? p
                 AND (r.status <> 'queued' OR r.call IS NOT NULL)
                 AND (e.number IS NOT NULL OR (r.event IS NULL
                     AND (r.status IN ('failed', 'queued') OR (r.ended_at IS NULL {IsOlder}))
-                    AND (SELECT {CatalogTable.IsVisible} FROM iridium_program p WHERE p.instance = r.instance)))
+                    AND (+r.instance < 0
+                        OR (SELECT {CatalogTable.IsVisible} FROM iridium_program p WHERE p.instance = r.instance))))
                 {SqlText.If(program is not null, $"AND r.program = {program}")}
             ORDER BY r.number LIMIT {Page}
             """,

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Events;
+using Iridium.Actors.Features.Runs;
 using Iridium.Runtime.Runs;
 
 namespace Iridium.Actors.Features.Archives;
@@ -43,11 +44,13 @@ internal sealed class EventImport(SqlDatabase database, long tenant)
             DropDelivery(transaction, program.Name, hasProgram);
         // Caches know a history by its instance, so an archive must not choose that of another program.
         portable.Packed?.Instance = database.Environment.NewAscendingId();
-        SqlText instance = $"(SELECT p.instance {ofProgram} AND {hasInstance})";
+        bool mayBeLeft = hasInstance && run.Status == RunStatus.Failed && (handler is not null || run.Call is not null);
+        long? name = mayBeLeft ? RunTable.OwnerOf(program.Name) : null;
+        SqlText instance = $"COALESCE((SELECT p.instance {ofProgram} AND {hasInstance}), {name})";
         SqlText owner = SqlText.If(
             portable.HasEvent,
             $"iridium_event WHERE {Is(identity)} AND content_hash = {identity.ContentHash} AND data IS NOT NULL",
-            $"(SELECT p.tenant, CAST(NULL AS BIGINT) AS number {ofProgram}) o WHERE {hasInstance}"
+            $"(SELECT {tenant} AS tenant, CAST(NULL AS BIGINT) AS number) o WHERE {instance} IS NOT NULL"
         );
         transaction.Add(
             $"""

@@ -30,6 +30,9 @@ internal sealed record RedeliveryScope(
     /// <summary>How many failed timers and sends it has found at its start.</summary>
     public long Calls { get; init; }
 
+    /// <summary>Whether a repair of a timer or a send of its <see cref="Event"/> was unfinished then.</summary>
+    public bool IsBeingRepaired { get; init; }
+
     /// <summary>The types that it leaves out, because an earlier version has subscribed to them.</summary>
     public string[] FormerPatterns { get; init; } = [];
 
@@ -71,10 +74,22 @@ internal sealed class Redeliveries(SqlDatabase database)
             Run = options.Run,
         };
         SqlText calls = $"SELECT COUNT(*) {CallsOf(scope)}";
+        SqlText repairs = $"""
+            SELECT TRUE FROM iridium_run r {Db.Index("iridium_run_event")}
+            WHERE r.tenant = {TenantTable.IdOf(tenant)} AND {Db.Unindexed("r.deployment")} = {deployment}
+                AND r.event IN (SELECT e.number {EventQueries.Logged(tenant, new() { Id = options.Event })})
+                AND r.handler IS NULL AND {Db.Unindexed("r.status")} = 'retried' AND EXISTS (
+                    SELECT 1 FROM iridium_run s {Db.Index("iridium_run_event")}
+                    WHERE s.tenant = r.tenant AND s.event = r.event AND s.number > r.number AND s.handler IS NULL
+                        AND (s.ended_at IS NULL OR {Db.Unindexed("s.status")} = 'failed'))
+            LIMIT 1
+            """;
         return options.Again
             ? scope with
             {
                 Calls = await database.FindAsync<long>(tenant, calls).ConfigureAwait(false),
+                IsBeingRepaired =
+                    options.Event is not null && await database.FindAsync<bool>(tenant, repairs).ConfigureAwait(false),
             }
             : scope;
 

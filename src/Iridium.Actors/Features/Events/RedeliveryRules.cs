@@ -33,7 +33,7 @@ internal static class RedeliveryRules
         runs = Array.FindAll(runs, run => run.Status != RunStatus.Succeeded || !WasRepeated(run));
         // While one of its runs needs a repair, or is being repaired, the others do not repeat their effects.
         bool repeatsAll =
-            scope is { Event: not null, Run: null, Calls: 0 }
+            scope is { Event: not null, Run: null, Calls: 0, IsBeingRepaired: false }
             && runs.All(run => IsDone(run) && run.Number <= scope.LastRun);
         HashSet<string> served = [.. runs.Where(run => !IsOpen(run)).Select(run => run.Handler)];
         // If a handler that has had the event is gone, any other name can be that handler, as after a rollback.

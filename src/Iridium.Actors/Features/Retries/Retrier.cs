@@ -184,7 +184,7 @@ internal sealed class Retrier(
         // The commit checks this again. If a redelivery or a dismissal wins, the next attempt ends here.
         foreach (ProgramRun run in change.Commit.Runs.Where(run => run.Status == RunStatus.Retried))
         {
-            if (await store.Runs.IsClosedAsync(program, run.Key).ConfigureAwait(false))
+            if (await store.Runs.IsClosedAsync(program, run).ConfigureAwait(false))
                 throw RetryRules.Reject(program.Id, RetryRejection.NoFailure, "its run was redelivered or dismissed");
         }
         plan.Changes.Add(change);

@@ -32,10 +32,11 @@ internal static class RunRepairs
     public static FailureState Read(SqlRow row) => new(row.Bool("has_open"), row.TextOrNull("holder"));
 
     /// <summary>Returns the condition that a repair or a dismissal has closed a run.</summary>
-    public static SqlText IsClosed(ProgramRecord program, long key) =>
+    /// <remarks>The row of an open failure stays, but a closed one's can expire before its journal does.</remarks>
+    public static SqlText IsClosed(ProgramRecord program, ProgramRun run) =>
         $"""
-            EXISTS (SELECT 1 FROM iridium_run WHERE {RunTable.IsOfCall(program, key)} AND retry = 0
-                AND {Db.Unindexed("status")} IN ('retried', 'dismissed'))
+            COALESCE((SELECT status IN ('retried', 'dismissed') FROM iridium_run
+                WHERE {RunTable.IsOfCall(program, run.Key)} AND retry = 0), {!run.IsObserved})
             """;
 
     /// <summary>Returns a query for each run that a commit retries. It finds a row unless the run is closed.</summary>
@@ -46,7 +47,7 @@ internal static class RunRepairs
             transaction.Add<long>(
                 $"SELECT 1 FROM iridium_program WHERE instance = {commit.Program.Instance} {Db.Lock}"
             );
-            yield return transaction.Add<long>($"SELECT 1 WHERE NOT {IsClosed(commit.Program, run.Key)}");
+            yield return transaction.Add<long>($"SELECT 1 WHERE NOT {IsClosed(commit.Program, run)}");
         }
     }
 
@@ -74,6 +75,19 @@ internal static class RunRepairs
     {
         Change(transaction, program.Instance, $"status = 'dismissed'");
         Release(transaction, program);
+    }
+
+    /// <summary>Dismisses the open failures that were left to a name, and returns their number.</summary>
+    public static async ValueTask<int> DismissLeftAsync(SqlTransaction transaction, ProgramId name)
+    {
+        // No program's lock can keep a redelivery out.
+        long? tenant = await TenantTable.LockAsync(transaction, name.Tenant);
+        return await transaction.ExecuteAsync(
+            $"""
+            UPDATE iridium_run {Db.Index("iridium_run_failed")} SET status = 'dismissed'
+            WHERE instance = {RunTable.OwnerOf(name.Name)} AND status = 'failed' AND +tenant = {tenant}
+            """
+        );
     }
 
     /// <summary>Marks the passivated programs <c>p</c> that match as failing, if they have an open failure.</summary>

@@ -352,8 +352,8 @@ internal sealed class RunTable(SqlDatabase database)
         );
 
     /// <summary>Returns whether a run has been redelivered or dismissed. No replay shows that.</summary>
-    public Task<bool> IsClosedAsync(ProgramRecord program, long key) =>
-        database.FindAsync<bool>(program.Id.Tenant, $"SELECT TRUE WHERE {RunRepairs.IsClosed(program, key)}");
+    public Task<bool> IsClosedAsync(ProgramRecord program, ProgramRun run) =>
+        database.FindAsync<bool>(program.Id.Tenant, $"SELECT TRUE WHERE {RunRepairs.IsClosed(program, run)}");
 
     public async Task<IReadOnlyList<ListedRun>> ListAsync(string tenant, RunSelection query)
     {
@@ -464,7 +464,8 @@ internal sealed class RunTable(SqlDatabase database)
     public static SqlText IndexOfStatuses(string? deployment) =>
         deployment is null ? Db.Index("iridium_run_status") : Db.Index("iridium_run_deployment_status");
 
-    private static long OwnerOf(string name) => DeletionLog.SubjectOf(name) | long.MinValue;
+    /// <summary>Returns the negative instance that stands for a name.</summary>
+    public static long OwnerOf(string name) => DeletionLog.SubjectOf(name) | long.MinValue;
 
     private static SqlText Of(SqlText tenant, long[] instances) =>
         $"tenant = {tenant} AND instance IN {instances} AND instance IS NOT NULL";

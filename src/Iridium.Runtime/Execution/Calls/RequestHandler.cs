@@ -58,7 +58,10 @@ internal sealed class RequestHandler(
         Request request = delivery.Request;
         bool needsSuccessor =
             executor.IsNameFree
-            || (request.Body is Invoke { IsOwn: true } && executor is { HasEnded: true, HasFailedToInitialize: false });
+            || (
+                request.Body is Invoke { IsOwn: true }
+                && executor is { MayStartAgain: true, HasFailedToInitialize: false }
+            );
         if (needsSuccessor && TryStartAgain(request, delivery.Stored) is { } notYet)
         {
             runtime.Respond(delivery, notYet);

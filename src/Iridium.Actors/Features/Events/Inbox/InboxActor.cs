@@ -194,12 +194,16 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
     private async Task<string?> DenyAsync(ProgramStore store, InboxRow call)
     {
         string name = call.Target.Tenant;
-        if (await store.FindProgramAsync(new ProgramId(name, call.Sender!)).ConfigureAwait(false) is not { } sender)
+        var sender = new ProgramId(name, call.Sender!);
+        // A sender that was replaced may have no successor yet.
+        BlobHash? template = (await store.FindProgramAsync(sender).ConfigureAwait(false))?.Origin.Template
+            ?? (await _parts.Catalog.FindLatestAsync(name, sender.Deployment).ConfigureAwait(false))?.Template;
+        if (template is not { Hex: var hash })
             return "Its sender has been deleted.";
         Tenant tenant = await _parts.Tenants.GetAsync(name).ConfigureAwait(false);
-        Template code = await _parts.Catalog.GetTemplateAsync(name, sender.Origin.Template.Hex).ConfigureAwait(false);
+        Template code = await _parts.Catalog.GetTemplateAsync(name, hash).ConfigureAwait(false);
         var grants = new GrantCheck(name, tenant.Grants, Grants.FromStored(code.Grants));
-        return grants.DenyCall(call.Target.Name, sender.Id.Name);
+        return grants.DenyCall(call.Target.Name, sender.Name);
     }
 
     /// <summary>Like <see cref="Run"/>, with a permit of the tenant that the operation is for.</summary>

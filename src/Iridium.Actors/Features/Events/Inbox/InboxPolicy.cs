@@ -41,6 +41,7 @@ internal static class InboxPolicy
             Accepted => true,
             Failed { Kind: FailureKind.Faulted or FailureKind.NodeUnavailable or FailureKind.StoreUnavailable } =>
                 false,
+            Failed { Kind: FailureKind.Suspended or FailureKind.Quota } when row.Kind == InboxKind.Call => false,
             _ => row.Kind != InboxKind.Event && response is Done or Failed,
         };
 
@@ -77,7 +78,8 @@ internal static class InboxPolicy
         };
         string reason = Excerpt.Of(text, MaxReasonLength).AsStored().Replace('\0', ' ');
         bool isUrgent =
-            row.Kind is not (InboxKind.Event or InboxKind.Health) && refusal is not Busy { IsSuspended: true };
+            row.Kind is not (InboxKind.Event or InboxKind.Health)
+            && refusal is not (Busy { IsSuspended: true } or Failed { Kind: FailureKind.Suspended });
         var delay = TimeSpan.FromSeconds(Math.Min(row.Attempts + 1, isUrgent ? MaxNoticeSeconds : MaxEventSeconds));
         return refusal switch
         {
