@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Iridium.Actors.Features.Events;
 using Iridium.Actors.Tests.Archives;
 using static Iridium.Tests.TestNode;
@@ -120,6 +121,27 @@ public sealed class WideEventTests : EventTest
         await Client.PublishAsync(Wide("1"));
 
         Assert.Equal(3 * Width, Runs("queued"));
+    }
+
+    [Fact]
+    public async Task A_redelivery_to_many_handlers_takes_fewer_events_at_a_time()
+    {
+        for (int id = 0; id < 10; id++)
+            await Client.PublishAsync(new IridiumEvent("missed", null) { Id = $"{id}", Subject = "s" });
+        string source = Prelude + HandlersNamed("old").Replace("'go'", "'missed'");
+        await Client.DeployAsync("a", new(source, "app.py"), new() { SkipPlan = true });
+        ConcurrentQueue<long> counts = [];
+        _faults.After = operation =>
+        {
+            if (operation.Name == "job")
+                counts.Enqueue(Runs("queued"));
+            return Task.CompletedTask;
+        };
+
+        await Client.GetDeploymentHandle("a").StartRedeliveryAsync(new() { Since = DateTimeOffset.UnixEpoch });
+
+        await Until(() => counts.Contains(10 * Width));
+        Assert.Contains(6 * Width, counts);
     }
 
     [Fact]

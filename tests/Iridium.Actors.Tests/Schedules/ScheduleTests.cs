@@ -164,7 +164,7 @@ public sealed class ScheduleTests : EventTest
     [Fact]
     public async Task Many_schedules_that_are_due_at_once_take_several_transactions_and_each_occurs_once()
     {
-        await BeginAsync(string.Concat(Enumerable.Range(0, 70).Select(number => Hourly($"tick{number}"))));
+        await BeginAsync(string.Concat(Enumerable.Range(0, 40).Select(number => Hourly($"tick{number}"))));
         await App.SetStateAsync(DeploymentState.Paused);
         await PassAsync(minutes: 60);
         var faults = new FaultyStore();
@@ -175,9 +175,9 @@ public sealed class ScheduleTests : EventTest
 
         await App.SetStateAsync(DeploymentState.Active);
 
-        await Until(() => Notes.Count == 70 && counts.Count == 3);
-        Assert.Equal([32, 64, 70], counts);
-        Assert.Equal(70, Notes.Distinct().Count());
+        await Until(() => Notes.Count == 40 && counts.Count == 3);
+        Assert.Equal([16, 32, 40], counts);
+        Assert.Equal(40, Notes.Distinct().Count());
     }
 
     [Fact]

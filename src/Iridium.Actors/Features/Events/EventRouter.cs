@@ -49,27 +49,23 @@ internal sealed class EventRouter(SqlDatabase database)
     );
 
     /// <summary>Reads the deployments that get events, which the disabled ones do not.</summary>
-    /// <param name="deployment">Null for all that have handlers.</param>
-    /// <param name="after">The name after which a page of those begins; null for all.</param>
+    /// <param name="deployment">Null for a page of those that have handlers.</param>
+    /// <param name="after">The name after which that page begins.</param>
     public static SqlQuery<Subscriber> ReadSubscribers(
         SqlTransaction transaction,
         SqlText tenant,
         string? deployment = null,
-        string? after = null
+        string after = ""
     ) =>
         transaction.Add(
             $"""
             SELECT d.name, d.version, d.handlers FROM iridium_deployment d
             WHERE d.tenant = {tenant}
-                AND {SqlText.If(deployment is null, $"d.handlers <> ''", $"d.name = {deployment}")}
+                AND {SqlText.If(deployment is null, $"d.handlers <> '' AND d.name > {after}", $"d.name = {deployment}")}
                 AND COALESCE({DeploymentStates.Of($"d.tenant", $"d.name")}, 'active') <> 'disabled'
                 AND d.version = (
                     SELECT MAX(v.version) FROM iridium_deployment v WHERE v.tenant = d.tenant AND v.name = d.name)
-            {SqlText.If(
-                after is null,
-                $"ORDER BY d.name",
-                $"AND d.name > {after} ORDER BY d.name LIMIT {SubscriberPage:literal}"
-            )}
+            ORDER BY d.name LIMIT {SubscriberPage:literal}
             """,
             row => new Subscriber(
                 row.Text("name"),

@@ -14,7 +14,8 @@ internal sealed class Redeliverer(string tenant, NodeServices node, ProgramStore
     private const int MaxPreviewed = 100_000,
         MaxSubjects = 100;
 
-    private const int PreviewPage = 1000;
+    /// <summary>The events that one transaction examines. Each can have a run for each of a hundred handlers.</summary>
+    private const int Page = 100;
 
     private readonly Redeliveries _table = new(store.Database);
 
@@ -26,8 +27,8 @@ internal sealed class Redeliverer(string tenant, NodeServices node, ProgramStore
     {
         RedeliveryScope scope = await ScopeOfAsync(deployment, options).ConfigureAwait(false);
         var events = Paging.ReadAllAsync<ExaminedEvent>(
-            PreviewPage,
-            async last => await _table.ExamineAsync(scope, last?.Number ?? 0, PreviewPage).ConfigureAwait(false),
+            Page,
+            async last => await _table.ExamineAsync(scope, last?.Number ?? 0, Page).ConfigureAwait(false),
             cancellationToken
         );
         (long examined, long count) = (0, scope.Calls);
@@ -79,6 +80,8 @@ internal sealed class Redeliverer(string tenant, NodeServices node, ProgramStore
         }
         // A deployment that an event has yet to reach would seem to have missed it, and would get it twice.
         await store.Events.Fanout.FinishAsync(tenant, node.Clock.Now).ConfigureAwait(false);
+        int handlers = await _table.CountHandlersAsync(scope).ConfigureAwait(false);
+        limit = Math.Min(limit, Math.Clamp(JobQueue.MaxProgramsPerStep / Math.Max(handlers, 1), 1, Page));
         (int calls, List<ExaminedEvent> page) = await _table
             .StepAsync(job, scope, limit, node.Clock.Now)
             .ConfigureAwait(false);

@@ -108,6 +108,16 @@ internal sealed class Redeliveries(SqlDatabase database)
             row => JsonSerializer.Deserialize<RedeliveryScope>(row.Bytes("definition"))!
         );
 
+    public Task<int> CountHandlersAsync(RedeliveryScope scope) =>
+        database.FindAsync(
+            scope.Tenant,
+            $"""
+            SELECT handlers FROM iridium_deployment
+            WHERE tenant = {TenantTable.IdOf(scope.Tenant)} AND name = {scope.Deployment} ORDER BY version DESC LIMIT 1
+            """,
+            row => Handler.Parse(row.TextOrNull("handlers") ?? "").Count()
+        );
+
     public Task<long> CountAsync(RedeliveryScope scope) =>
         database.FindAsync<long>(scope.Tenant, $"SELECT COUNT(*) {EventsOf(scope, after: 0)}");
 

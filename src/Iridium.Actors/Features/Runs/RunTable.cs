@@ -316,19 +316,20 @@ internal sealed class RunTable(SqlDatabase database)
         database.FindAsync<bool>(program.Tenant, HasWaiting(program.Tenant, program.Name));
 
     /// <summary>Returns whether an event is for an instance that has a waiting run.</summary>
-    public Task<bool> HasWaitingAsync(string tenant, StoredEvent published) =>
-        database.ReadAsync(tenant, async transaction =>
-        {
-            SqlQuery<Subscriber> subscribers = EventRouter.ReadSubscribers(transaction, TenantTable.IdOf(tenant));
-            await transaction.FlushAsync();
-            IEnumerable<EventRoute> routes = subscribers.Rows.SelectMany(one => one.Route(published, salt: 0));
-            foreach (EventRoute route in routes.Where(route => !route.IsPlain).DistinctBy(route => route.Target))
-            {
-                if (await transaction.FindAsync<bool>(HasWaiting(tenant, route.Target)))
-                    return true;
-            }
-            return false;
-        });
+    public async Task<bool> HasWaitingAsync(string tenant, StoredEvent published)
+    {
+        var targets =
+            from subscriber in Paging.ReadAllAsync<Subscriber>(EventRouter.SubscriberPage, ReadAfter, default)
+            from route in subscriber.Route(published, salt: 0)
+            where !route.IsPlain
+            select new ProgramId(tenant, route.Target);
+        return await targets.Distinct().AnyAsync((target, _) => new(HasWaitingAsync(target))).ConfigureAwait(false);
+
+        Task<IReadOnlyList<Subscriber>> ReadAfter(Subscriber? last) =>
+            database.ReadAsync<IReadOnlyList<Subscriber>>(tenant, read =>
+                new(EventRouter.ReadSubscribers(read, TenantTable.IdOf(tenant), after: last?.Deployment ?? "").Rows)
+            );
+    }
 
     /// <summary>Returns the key of a program's latest open failure that is no send; null if there is none.</summary>
     public Task<long?> FindLatestFailedAsync(ProgramRecord program) =>

@@ -36,7 +36,10 @@ internal sealed class SchedulePublisher(
         foreach (long ended in _passes.Where(pass => pass.Value.IsCompleted).Select(pass => pass.Key))
             _passes.TryRemove(ended, out _);
         await foreach (var ofTenant in ListDue(store, except: [.. _passes.Keys]).ConfigureAwait(false))
-            _passes[ofTenant.Key] = PassAsync(store, ofTenant);
+            _passes[ofTenant.Key] = ObserveAsync(PassAsync(store, ofTenant));
+
+        // The store's session reports an outage, and the occurrences stay due.
+        static async Task ObserveAsync(Task pass) => await pass.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Makes one pass over the deployments that are due, and waits for it.</summary>
@@ -66,7 +69,6 @@ internal sealed class SchedulePublisher(
             .GroupBy(one => one.TenantId);
     }
 
-    /// <remarks>An outage ends it. The store's session reports that, and the occurrences stay due.</remarks>
     private async Task<bool> PassAsync(ProgramStore store, IEnumerable<ScheduledDeployment> ofTenant)
     {
         bool hasPublished = false;

@@ -21,8 +21,8 @@ internal sealed record UnfinishedOccurrence(long IdHash, long Run, string Progra
 /// </remarks>
 internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
 {
-    /// <summary>The occurrences of one transaction. Each takes about twice the statements of another event.</summary>
-    public const int MaxOccurrences = EventFanout.MaxRoutes / 2;
+    /// <summary>The occurrences of one transaction. Each looks up as many as a hundred earlier runs.</summary>
+    public const int MaxOccurrences = EventFanout.MaxRoutes / 4;
 
     private static readonly SqlText Scheduled = $"""
         FROM iridium_deployment d {Db.Index("iridium_deployment_occurs")} CROSS JOIN iridium_tenant t
