@@ -67,9 +67,12 @@ public sealed class WideEventTests : EventTest
     public async Task A_later_event_with_one_handler_does_not_overtake_it()
     {
         await InterruptAsync();
+        long mostUnrouted = 0;
+        _faults.After = _ => Task.FromResult(mostUnrouted = Math.Max(mostUnrouted, Database.Count("iridium_fanout")));
 
         await Client.PublishAsync(new IridiumEvent("narrow", null) { Subject = "s" });
 
+        Assert.Equal(1, mostUnrouted);
         Assert.Equal(
             3 * Width,
             Database.Count("iridium_run WHERE number < (SELECT number FROM iridium_run WHERE deployment = 'd')")
@@ -173,21 +176,37 @@ public sealed class WideEventTests : EventTest
                 FROM iridium_run
                 """
             );
-        SortedSet<long> counts = [];
+        ConcurrentQueue<(long Runs, long OfLogged, long Logged)> states = [];
+        const string Logged = "iridium_event WHERE data IS NOT NULL";
         _faults.After = operation =>
         {
-            lock (counts)
-                return Task.FromResult(operation.Name == "delete" && counts.Add(Database.Count("iridium_run")));
+            if (operation.Name == "delete")
+                states.Enqueue(
+                    (
+                        Database.Count("iridium_run"),
+                        Database.Count($"iridium_run WHERE event IN (SELECT number FROM {Logged})"),
+                        Database.Count(Logged)
+                    )
+                );
+            return Task.CompletedTask;
         };
 
-        await (
+        Task removing =
             removal == "erasure"
                 ? Client.EraseSubjectAsync("s")
-                : (Task)Host.Services.Session.Store!.Events.SweepAsync(DateTimeOffset.UtcNow.AddYears(1))
-        );
+                : Host.Services.Session.Store!.Events.SweepAsync(DateTimeOffset.UtcNow.AddYears(1));
+        // The node's own sweep would help with the last pages.
+        _faults.Before = one =>
+            $"{one.Subject}".Contains("FROM iridium_event e WHERE expires_at")
+                ? FaultyStore.Refuse(one)
+                : Task.CompletedTask;
+        await removing;
 
-        lock (counts)
-            Assert.Equal([0, 920, 1920, 2840], counts.Where(count => count < 3840));
+        long[] counts = [3840, .. states.Select(state => state.Runs).OrderDescending(), 0];
+        Assert.All(counts.Zip(counts.Skip(1)), step => Assert.InRange(step.First - step.Second, 0, RunPage.MaxRuns));
+        // A redelivery would repeat the runs that a logged event has lost.
+        Assert.All(states, state => Assert.Equal(1920 * state.Logged, state.OfLogged));
+        Assert.Equal(0, Database.Count("iridium_run"));
         Assert.Equal(0, Database.Count("iridium_event WHERE data IS NOT NULL"));
     }
 

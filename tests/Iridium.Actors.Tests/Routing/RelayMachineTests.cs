@@ -13,6 +13,8 @@ public sealed class RelayMachineTests : IRelayHost
 
     public bool HasPeers { get; private set; } = true;
 
+    public long Milliseconds { get; private set; }
+
     [Fact]
     public void A_node_without_relayed_peers_does_not_poll()
     {
@@ -70,6 +72,22 @@ public sealed class RelayMachineTests : IRelayHost
             select System.Text.Encoding.ASCII.GetString(whole);
 
         Assert.Equal(expected, string.Join(' ', messages));
+    }
+
+    [Theory]
+    [InlineData(RelayMachine.MaxGapMilliseconds, true)]
+    [InlineData(RelayMachine.MaxGapMilliseconds + 1, false)]
+    public void An_incomplete_message_is_kept_only_for_a_while(int gap, bool isKept)
+    {
+        _machine.OnPiece(new MessagePiece(1, 1, "tenant", 1, Start: 0, Total: 2, [1]));
+
+        Milliseconds += gap;
+        _machine.OnPollDue();
+
+        Assert.Equal(
+            isKept,
+            _machine.OnPiece(new MessagePiece(2, 1, "tenant", 1, Start: 1, Total: 2, [2])) is not null
+        );
     }
 
     void IRelayHost.Poll() => _effects.Add("poll");

@@ -63,6 +63,8 @@ internal sealed class RelayActor : ReceiveActor, IWithTimers, IRelayHost
 
     bool IRelayHost.HasPeers => !_parts.Membership.View.Relayed.IsEmpty;
 
+    long IRelayHost.Milliseconds => _parts.Session.Store?.Database.Environment.Milliseconds ?? 0;
+
     private long NodeId => _parts.Membership.View.Self.Profile.Id;
 
     protected override void PreStart()
@@ -173,7 +175,7 @@ internal sealed class RelayActor : ReceiveActor, IWithTimers, IRelayHost
             Context.Stop(_peers[gone]);
             _peers.Remove(gone);
         }
-        _machine.OnPeersChanged(view.Relayed.Select(peer => peer.Profile.Id));
+        _machine.OnPollDue();
     }
 
     void IRelayHost.Poll()

@@ -8,6 +8,9 @@ internal interface IRelayHost
     /// <summary>Whether there is a node that this one reaches only through the store.</summary>
     bool HasPeers { get; }
 
+    /// <summary>A monotonic clock.</summary>
+    long Milliseconds { get; }
+
     /// <summary>
     /// Delivers and deletes a page of this node's messages, and calls <see cref="RelayMachine.OnPolled"/> even if that
     /// fails.
@@ -40,22 +43,24 @@ internal sealed class RelayMachine(IRelayHost host)
     /// </summary>
     public const int MaxUnwrittenBytes = 8 << 20;
 
+    /// <summary>The pieces of a message are dropped after this long without another. It is repeated.</summary>
+    public const int MaxGapMilliseconds = 10_000;
+
     private readonly Dictionary<string, long> _unwrittenBytes = [];
 
     /// <summary>The first pieces of the message that each node is sending for each tenant.</summary>
-    private readonly Dictionary<(long Sender, string Party), List<MessagePiece>> _incomplete = [];
+    private readonly Dictionary<(long Sender, string Party), (List<MessagePiece> Pieces, long At)> _incomplete = [];
     private TimeSpan _pause = MinPause;
     private bool _isPolling;
 
-    public void OnPeersChanged(IEnumerable<long> peers)
-    {
-        foreach ((long, string) orphan in _incomplete.Keys.Where(key => !peers.Contains(key.Sender)).ToArray())
-            _incomplete.Remove(orphan);
-        OnPollDue();
-    }
-
+    /// <summary>Call it also when the peers have changed.</summary>
     public void OnPollDue()
     {
+        foreach (var (key, (_, at)) in _incomplete)
+        {
+            if (!host.HasPeers || host.Milliseconds - at > MaxGapMilliseconds)
+                _incomplete.Remove(key);
+        }
         if (_isPolling || !host.HasPeers)
             return;
         _isPolling = true;
@@ -81,13 +86,12 @@ internal sealed class RelayMachine(IRelayHost host)
     public byte[]? OnPiece(MessagePiece piece)
     {
         (long, string) key = (piece.Sender, piece.Party);
-        if (piece.Start == 0)
-            _incomplete[key] = [];
-        if (!_incomplete.TryGetValue(key, out List<MessagePiece>? pieces))
+        if ((piece.Start == 0 ? [] : _incomplete.GetValueOrDefault(key).Pieces) is not { } pieces)
             return null;
         if (pieces is [.., var last] && (piece.Message, piece.Start) != (last.Message, last.Start + last.Data.Length))
             return null;
         pieces.Add(piece);
+        _incomplete[key] = (pieces, host.Milliseconds);
         if (piece.Start + piece.Data.Length < piece.Total)
             return null;
         _incomplete.Remove(key);

@@ -62,11 +62,12 @@ internal sealed class EventAppender(
     }
 
     /// <summary>Adds the remaining statements.</summary>
+    /// <param name="mayQueue">Whether to log an event behind unrouted ones.</param>
     /// <returns>
     /// What has become of the first events, once the transaction is committed. It is empty if the subscribers have
-    /// changed, or if the events need a transaction of their own.
+    /// changed, or if the events need a transaction of their own, or must wait for unrouted ones.
     /// </returns>
-    public IEnumerable<Publication> Complete()
+    public IEnumerable<Publication> Complete(bool mayQueue)
     {
         if (_attempt is not null)
         {
@@ -74,8 +75,10 @@ internal sealed class EventAppender(
                 QueueRest(_attempt);
             return new[] { _attempt }.Where(one => one.Insert.Count > 0).Select(Describe);
         }
+        if (_locked is not { Count: > 0 } || (_candidates[0].Found.Rows[0].HasUnrouted && !mayQueue))
+            return [];
         List<Publication> publications = [];
-        foreach ((AddressedEvent one, SqlQuery<Found> found) in _locked?.Count > 0 ? _candidates : [])
+        foreach ((AddressedEvent one, SqlQuery<Found> found) in _candidates)
         {
             publications.Add(Append(one, found.Rows[0]));
             if (publications[^1] is { Rejection: not null } or { IsUnrouted: true })

@@ -12,7 +12,7 @@ namespace Iridium.Actors.Features.Events;
 /// </para>
 /// <para>
 /// <b>An unrouted event has not been acknowledged.</b> So a deploy, a deletion or a timer that comes between two pieces
-/// may count as having come first. Only what relies on the absence of a run must call <see cref="FinishAsync"/>.
+/// may count as having come first. Only an export must call <see cref="FinishAsync"/>.
 /// </para>
 /// </remarks>
 internal sealed class EventFanout(SqlDatabase database, EventLog log)
@@ -107,11 +107,16 @@ internal sealed class EventFanout(SqlDatabase database, EventLog log)
                 log.Subscribers.Forget(tenant);
                 return [];
             }
+            // A redelivery takes a deployment that the event has yet to reach for one that has missed it.
+            SqlQuery<string> served = transaction.Add<string>(
+                EventLog.DeploymentsOf(known.TenantId, $"{unrouted.Number}", after: unrouted.RoutedTo)
+            );
             if (await transaction.ExecuteAsync(advance) == 0)
                 return [];
+            List<Addressee> added = piece.FindAll(one => !served.Rows.Contains(one.Subscriber.Deployment));
             var routed = new RoutedEvent(known.TenantId, $"{unrouted.Number}", unrouted.Header, now);
-            piece.ForEach(one => EventRouter.Add(transaction, routed, one.Route, one.Subscriber.Routing));
-            return [.. piece.Select(one => one.Route)];
+            added.ForEach(one => EventRouter.Add(transaction, routed, one.Route, one.Subscriber.Routing));
+            return [.. added.Select(one => one.Route)];
         }
     }
 

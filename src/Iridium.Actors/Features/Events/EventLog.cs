@@ -82,7 +82,8 @@ internal sealed class EventLog(SqlDatabase database)
             AND p.tenant = r.tenant AND p.name = r.program
         """;
 
-    private sealed record Share(KnownSubscribers Known, AddressedEvent[] Events, DateTimeOffset Now)
+    /// <param name="MayQueue">See <see cref="EventAppender.Complete"/>.</param>
+    private sealed record Share(KnownSubscribers Known, AddressedEvent[] Events, DateTimeOffset Now, bool MayQueue)
     {
         public int Routes => Events.Sum(one => one.Addressees.Length);
 
@@ -124,6 +125,14 @@ internal sealed class EventLog(SqlDatabase database)
     public static SqlText NumberOf(long tenant, EventIdentity identity) =>
         $"(SELECT number FROM iridium_event e WHERE {Is($"{tenant}", identity)})";
 
+    /// <summary>Selects the deployments after a name that have a run of an event.</summary>
+    public static SqlText DeploymentsOf(long tenant, SqlText number, string after = "") =>
+        $"""
+            SELECT DISTINCT {Db.Unindexed("deployment")} FROM iridium_run {Db.Index("iridium_run_event")}
+            WHERE tenant = {tenant} AND event = {number} AND {Db.Unindexed("deployment")} > {after}
+            LIMIT {EventAppender.MaxHandlers:literal}
+            """;
+
     /// <summary>Stores and routes the first of some events, in their order.</summary>
     /// <returns>What has become of those that fit into one transaction, which is at least one.</returns>
     /// <remarks>A rejected event is the last, so that the caller can hold back those that must follow it.</remarks>
@@ -135,10 +144,13 @@ internal sealed class EventLog(SqlDatabase database)
         DateTimeOffset now
     )
     {
-        while (true)
+        List<EventRoute> ofEarlier = [];
+        for (int attempt = 0; ; attempt++)
         {
             KnownSubscribers known = await RequireSubscribersAsync(tenant).ConfigureAwait(false);
-            var share = new Share(known, [.. Address(known, events)], now);
+            // If each event queued at once, a few nodes would never let the queue end. If none did, a node that keeps
+            // publishing wide events would keep the others out.
+            var share = new Share(known, [.. Address(known, events)], now, MayQueue: attempt >= 2);
             List<Publication> stored = share.IsSmall
                 ? [.. await Shared.RunAsync(tenant, share).ConfigureAwait(false)]
                 : [];
@@ -146,9 +158,10 @@ internal sealed class EventLog(SqlDatabase database)
                 stored = [.. (await WriteAsync(tenant, [share], isShared: false).ConfigureAwait(false))[0]];
             for (int index = 0; index < stored.Count; index++)
                 stored[index] = await FinishAsync(share, share.Events[index], stored[index]).ConfigureAwait(false);
-            if (stored.Count > 0)
-                return stored;
+            if (stored is [var first, .. var rest])
+                return [first with { Routes = [.. ofEarlier, .. first.Routes] }, .. rest];
             Subscribers.Forget(tenant);
+            ofEarlier.AddRange(await Fanout.FinishAsync(tenant, now).ConfigureAwait(false));
         }
     }
 
@@ -216,7 +229,7 @@ internal sealed class EventLog(SqlDatabase database)
             }
             if (appenders.Exists(appender => appender.NeedsResults))
                 await transaction.FlushAsync();
-            return appenders.Select(appender => appender.Complete()).ToArray();
+            return appenders.Zip(shares, (appender, share) => appender.Complete(share.MayQueue)).ToArray();
         });
 
     /// <summary>Creates the runs that an event's transaction has left, and finds who has got a repeated one.</summary>
@@ -228,10 +241,7 @@ internal sealed class EventLog(SqlDatabase database)
         EventRoute[] added = publication.IsUnrouted
             ? await Fanout.FinishAsync(tenant, share.Now).ConfigureAwait(false)
             : [];
-        SqlText served = $"""
-            SELECT DISTINCT {Db.Unindexed("deployment")} FROM iridium_run {Db.Index("iridium_run_event")}
-            WHERE tenant = {id} AND event = {NumberOf(id, addressed.Identity)} LIMIT {EventAppender.MaxHandlers:literal}
-            """;
+        SqlText served = DeploymentsOf(id, NumberOf(id, addressed.Identity));
         IReadOnlyList<string> deployments = await database.QueryAsync<string>(tenant, served).ConfigureAwait(false);
         return new(publication.IsDuplicate, [.. deployments.Order(StringComparer.Ordinal)], added);
     }
@@ -438,12 +448,11 @@ internal sealed class EventLog(SqlDatabase database)
         TenantTable.Lock(transaction, tenant);
         Deletions.Delete(transaction, ended);
         numbers = [.. numbers.Except(await SubjectEraser.FindNeededAsync(transaction, tenant, numbers))];
-        // An event goes before its runs, or a redelivery would repeat them. The sweep continues after a crash.
-        SqlText staysDue = SqlText.If(page.End is not null, $", expires_at = {DateTimeOffset.UnixEpoch}");
+        // An event goes before its runs, or a redelivery would repeat them.
         List<long> finished = await transaction.QueryAsync<long>(
             $"""
             UPDATE iridium_event AS e
-            SET {KeepOnlyId} {staysDue}
+            SET {KeepOnlyId} {page.StaysDue}
             WHERE tenant = {Db.Hidden(tenant)} AND number IN {numbers} AND {isDone}
                 AND NOT EXISTS (SELECT 1 FROM {RunsWithPrograms} WHERE {IsOwnInstance})
             RETURNING number

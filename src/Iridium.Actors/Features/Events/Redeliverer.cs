@@ -78,8 +78,6 @@ internal sealed class Redeliverer(string tenant, NodeServices node, ProgramStore
         {
             throw new StepPostponedException(obstacle);
         }
-        // A deployment that an event has yet to reach would seem to have missed it, and would get it twice.
-        await store.Events.Fanout.FinishAsync(tenant, node.Clock.Now).ConfigureAwait(false);
         int handlers = await _table.CountHandlersAsync(scope).ConfigureAwait(false);
         limit = Math.Min(limit, Math.Clamp(JobQueue.MaxProgramsPerStep / Math.Max(handlers, 1), 1, Page));
         (int calls, List<ExaminedEvent> page) = await _table

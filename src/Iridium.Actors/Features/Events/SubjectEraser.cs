@@ -19,6 +19,10 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
 
     private readonly SqlText _tenant = TenantTable.IdOf(tenant);
 
+    /// <summary>The runs whose instances are gone, in the latest transaction and in the latest committed one.</summary>
+    private RunPage? _reached,
+        _passed;
+
     /// <param name="Names">The names of its instances, whether or not those exist.</param>
     /// <param name="IsComplete">False if there may be more children.</param>
     private sealed record Found(long[] Instances, string[] Names, bool IsComplete)
@@ -28,7 +32,19 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
     }
 
     /// <returns>How many events it has removed, and whether it must be called again.</returns>
-    public Task<(int Events, bool HasMore)> ErasePageAsync() => database.DeleteAsync(tenant, ErasePageAsync);
+    /// <remarks>The runs of a wide event stay until it is gone, or a redelivery could repeat them.</remarks>
+    public async Task<(int Events, bool HasMore)> ErasePageAsync()
+    {
+        (int, bool) erased = await database.DeleteAsync(tenant, ErasePageAsync).ConfigureAwait(false);
+        _passed = _reached;
+        if (_passed is not { Start: > 0, End: null, Events: [long wide] })
+            return erased;
+        _passed = null;
+        SqlText page = Db.DeletePage("iridium_run", $"tenant = {_tenant} AND event = {wide}", RunPage.MaxRuns);
+        while (await database.DeleteAsync(tenant, page).ConfigureAwait(false) > 0)
+            continue;
+        return erased;
+    }
 
     /// <summary>Waits for the creations that the erasure could not see, because they had not been committed.</summary>
     /// <remarks>Later ones see the deletions of their names. No program is locked, which a creation may need.</remarks>
@@ -38,7 +54,9 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
             if (await transaction.FindAsync<long?>($"SELECT {_tenant} AS id") is not { } id)
                 return false;
             TenantTable.ExcludeCreations(transaction, id);
-            return (await FindInstancesAsync(transaction, new RunPage(_tenant, [], End: null))).Instances.Length > 0;
+            return (await FindInstancesAsync(transaction, new RunPage(_tenant, [], Start: 0, End: null)))
+                    .Instances
+                    .Length > 0;
         });
 
     /// <summary>Removes the data of the deleted instances, and their unnamed children.</summary>
@@ -86,7 +104,8 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
     {
         SqlText logged = EventQueries.Logged(tenant, new EventQuery { Subject = subject });
         SqlText page = $"SELECT e.number {logged} {EventQueries.InOrder} LIMIT {PageSize}";
-        RunPage runs = await RunPage.FindAsync(transaction, _tenant, [.. await transaction.QueryAsync<long>(page)]);
+        _reached = _passed;
+        RunPage runs = await FindRunsAsync(transaction, [.. await transaction.QueryAsync<long>(page)]);
         Found expected = await FindInstancesAsync(transaction, runs);
         List<long> senders = await FindSendersAsync(transaction, expected.Targets);
         List<LockedProgram> locked = await Deletions.LockAsync(transaction, expected.Instances.Union(senders));
@@ -98,7 +117,7 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
             return (0, true);
 
         long[] all = [.. await transaction.QueryAsync<long>(page)];
-        runs = await RunPage.FindAsync(transaction, _tenant, all);
+        runs = await FindRunsAsync(transaction, all);
         long[] events = runs.Events;
         // This waits for a commit that starts one of their handlers, so the next query sees its instance.
         var cancelled = await EventRouter.CancelAsync(transaction, id, $"SELECT call_key {runs.From}", Reason);
@@ -133,15 +152,24 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
         );
         foreach (LockedProgram sender in locked.ExceptBy(expected.Instances, program => program.Instance))
             RunRepairs.Release(transaction, sender.Record);
-        transaction.Add($"DELETE {runs.From}");
-        transaction.Add($"DELETE FROM iridium_fanout WHERE tenant = {id} AND event IN {events}");
+        _reached = runs;
         if (runs.End is not null)
             return (0, true);
+        transaction.Add($"DELETE {runs.From}");
+        transaction.Add($"DELETE FROM iridium_fanout WHERE tenant = {id} AND event IN {events}");
         transaction.Add(
-            $"UPDATE iridium_event SET {EventLog.KeepOnlyId} WHERE tenant = {Db.Hidden(id)} AND number IN {events}"
+            $"""
+            UPDATE iridium_event SET {EventLog.KeepOnlyId} {runs.StaysDue}
+            WHERE tenant = {Db.Hidden(id)} AND number IN {events}
+            """
         );
         return (events.Length, all.Length == PageSize || events.Length < all.Length);
     }
+
+    private ValueTask<RunPage> FindRunsAsync(SqlTransaction transaction, long[] events) =>
+        _passed is { Events: [long wide], End: { } next } && events.Contains(wide)
+            ? RunPage.FindAsync(transaction, _tenant, [wide], next)
+            : RunPage.FindAsync(transaction, _tenant, events);
 
     /// <summary>Cancels a page of a queue that is too long to go with its instance.</summary>
     /// <remarks>
