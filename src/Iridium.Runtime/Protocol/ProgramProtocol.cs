@@ -469,8 +469,12 @@ internal sealed record Failed(FailureKind Kind, string Message, string Type = ""
             ? new(FailureKind.MissingFunction, $"The program has no function '{function}'.", function)
             : null;
 
-    public static Failed Deleted(ProgramId program) =>
-        new(FailureKind.Ended, $"The program '{program}' was deleted before the call completed.");
+    private const string WasDeleted = "was deleted before the call completed.";
+
+    public static Failed Deleted(ProgramId program) => new(FailureKind.Ended, $"The program '{program}' {WasDeleted}");
+
+    /// <summary>Returns whether it is <see cref="Deleted"/>, so that an attempt may have run.</summary>
+    public bool MayHaveRun() => Kind == FailureKind.Ended && Message.EndsWith(WasDeleted, StringComparison.Ordinal);
 }
 
 /// <remarks>The numbers are stored.</remarks>

@@ -110,7 +110,10 @@ internal sealed class RunLog(ProgramRuntime runtime)
         new(at, "", "Undelivered", $"It has sent a call of {function}(). {outcome}", "");
 
     public static string OutcomeOfSend(Failed refusal) =>
-        Excerpt.Of($"It was not delivered. {refusal.Message}", MaxMessage);
+        Excerpt.Of(
+            $"{(refusal.MayHaveRun() ? "It may have run." : "It was not delivered.")} {refusal.Message}",
+            MaxMessage
+        );
 
     /// <summary>Returns the run of a background task that has failed.</summary>
     public static ProgramRun OfTask(long key, ProgramFailure failure) =>

@@ -62,7 +62,12 @@ internal sealed record Booking(string Id, Form Form, Chore[] Chores)
         }
         foreach (var same in effects.GroupBy(effect => (effect.What, effect.Draw)))
         {
-            if (same.Count() > 1 && !IsRestored)
+            // A deletion takes with it the proof that a send has arrived, and a redelivery then repeats that send.
+            bool wasInDoubt = runs.Any(run =>
+                Mentions(run, $"{same.First()}'")
+                && run.Any(one => one.Outcome.StartsWith("It may have run.", StringComparison.Ordinal))
+            );
+            if (same.Count() > 1 && !IsRestored && !wasInDoubt)
                 yield return $"A retry repeats no effect, but '{same.First()}' has happened twice";
         }
         if (
