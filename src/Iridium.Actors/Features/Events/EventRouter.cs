@@ -40,6 +40,9 @@ internal sealed class EventRouter(SqlDatabase database)
     /// <summary>The rows that one transaction discards or deletes.</summary>
     private const int CancelPage = 1000;
 
+    /// <summary>The <see cref="InboxRow.Routing"/> of a row whose handler must be chosen under any version.</summary>
+    private const long Undecided = 0;
+
     private sealed record Waiting(
         EventRoute Route,
         long Run,
@@ -133,9 +136,13 @@ internal sealed class EventRouter(SqlDatabase database)
         string reason
     ) => TryCancelAsync(transaction, tenant, IsOf(deployment), reason);
 
-    /// <summary>Chooses the handlers of an event again, in place of its rows for the instance whose turn it is.</summary>
-    /// <param name="version">That instance's version, or the deployed one if there is no instance.</param>
-    /// <returns>The instances that get the event; null if the deployment has changed.</returns>
+    /// <summary>Chooses the handlers of an event again, because the turn of one of its rows has come.</summary>
+    /// <remarks>
+    /// It replaces all of the event's rows in the deployment. If each chose for itself, one could leave a new handler
+    /// to another, whose turn may never come.
+    /// </remarks>
+    /// <param name="version">The version of the row's instance, or the deployed one if there is no instance.</param>
+    /// <returns>The instances whose queues have changed; null if the deployment or the row has.</returns>
     public Task<string[]?> ChooseAsync(InboxRow row, Subscriber current, int version) =>
         database.WriteAsync(row.Target.Tenant, "choose", async transaction =>
         {
@@ -165,6 +172,9 @@ internal sealed class EventRouter(SqlDatabase database)
             List<(long Run, string Target)> rows = await CancelAsync(transaction, id, page, "It was discarded.");
             foreach (string target in rows.Select(row => row.Target).Distinct())
                 InboxTable.Advance(transaction, $"{id}", target);
+            // See InboxRow.FollowsOtherRouting.
+            if (rows.Exists(row => EventNames.IsOwnName(row.Target)))
+                InboxTable.WakeAll(transaction, tenant);
             return [.. rows.Select(row => row.Run)];
         });
 
@@ -233,7 +243,7 @@ internal sealed class EventRouter(SqlDatabase database)
         );
 
     /// <param name="own">The version of the row's instance.</param>
-    private async ValueTask<string[]> ChooseAsync(
+    private async ValueTask<string[]?> ChooseAsync(
         SqlTransaction transaction,
         long tenant,
         InboxRow row,
@@ -246,14 +256,19 @@ internal sealed class EventRouter(SqlDatabase database)
             WHERE tenant = {tenant} AND event = {row.Event} AND {Db.Unindexed("deployment")} = {current.Deployment}
                 AND handler IS NOT NULL
             """;
-        SqlText isOfTarget = $"{Db.Unindexed("program")} = {row.Target.Name}";
+        SqlText itself = $"FROM iridium_inbox WHERE tenant = {tenant} AND key = {row.Key} AND number = {row.Number}";
         // This waits for a commit that accepts one of them, so the next statement sees that its handler has started.
-        List<Waiting> waiting = await TakeAsync(transaction, tenant, $"{runs} AND {isOfTarget}");
+        List<Waiting> waiting = await TakeAsync(transaction, tenant, $"{runs} AND EXISTS (SELECT 1 {itself})");
         if (waiting.Count == 0)
-            return [];
+            return null;
         SqlQuery<StoredEvent> header = EventLog.ReadHeader(transaction, tenant, row.Event);
-        List<string> served = await transaction.QueryAsync<string>(
-            $"SELECT handler {runs} AND status NOT IN ('skipped', 'retried') AND NOT (status = 'queued' AND {isOfTarget})"
+        List<Recipient> recipients = await transaction.QueryAsync(
+            $"SELECT handler, program, status {runs} AND status NOT IN ('skipped', 'retried') ORDER BY number",
+            run => new Recipient(
+                run.Text("handler"),
+                EventNames.IsOwnName(run.Text("program")),
+                IsWaiting: run.Text("status") == "queued"
+            )
         );
 
         long salt = database.Environment.NewAscendingId();
@@ -264,43 +279,56 @@ internal sealed class EventRouter(SqlDatabase database)
         bool isPinned = isOnOtherVersion && !row.Route.IsPlain;
         if (isPinned)
             wanted = Subscriber.Pin(wanted, own.Route(logged, salt));
-        EventRoute[] chosen = Subscriber.Choose(wanted, [.. waiting.Select(one => one.Route)], served);
+        List<Choice> chosen = Subscriber.Choose(wanted, recipients);
+        long position = waiting.Min(one => one.Position);
         var routed = new RoutedEvent(tenant, $"{row.Event}", logged, waiting[0].PublishedAt)
         {
-            Position = waiting.Min(one => one.Position),
             IsRedelivered = waiting.Exists(one => one.IsRedelivered),
         };
         List<Waiting> dropped = [.. waiting];
-        List<string> targets = [];
-        foreach (EventRoute route in chosen)
+        var subject = new ProgramId(row.Target.Tenant, logged.InstanceIn(current.Deployment));
+        List<string> targets = [subject.Name];
+        foreach ((EventRoute route, _) in chosen)
         {
             // A handler that has not changed keeps its run and its key, by which its instance recognizes a copy.
             Waiting? same = dropped.Find(one => IsSame(one.Route, route));
             dropped.Remove(same!);
-            EventRoute added = same?.Route ?? route;
-            int? version = isPinned && !route.IsPlain ? own.Version : null;
-            Add(transaction, routed with { PinnedVersion = version }, added, current.Routing);
-            targets.Add(added.Target);
+            Queue(same?.Route ?? route, current.Routing, IsPinned(route) ? own.Version : null);
         }
-        // Beside the run of a renamed handler, a skipped one under its old name would look like a lost event.
-        bool areReplaced = !isPinned && chosen.Length >= waiting.Count;
         foreach ((EventRoute route, long run, _, _, _) in dropped)
         {
-            if (areReplaced || chosen.Any(other => other.Function == route.Function))
+            Choice? heir = chosen.Find(choice => choice.Replaces == route.Function);
+            // Beside the run of a renamed handler, a skipped one under its old name would look like a lost event.
+            bool isRenamed = heir is null ? !isPinned && chosen.Count >= waiting.Count : !IsPinned(route);
+            // The subject's turn has yet to come, and a rollback can bring its handler back until then.
+            if (heir is null && row.Route.IsPlain && !route.IsPlain)
+                Queue(route, Undecided, version: null);
+            else if (isRenamed || heir?.Route.Function == route.Function)
                 transaction.Add($"DELETE FROM iridium_run WHERE tenant = {tenant} AND number = {run}");
             else
                 RunTable.EndQueued(transaction, tenant, [run], RunStatus.Skipped, Explain(route));
         }
-        InboxTable.Advance(transaction, $"{tenant}", row.Target.Name, routed.Position.Value);
+        // The subject's next event may be its first now, or may have waited for this choice.
+        InboxTable.Wake(transaction, subject, position + 1);
         return [.. targets.Distinct()];
+
+        void Queue(EventRoute route, long routing, int? version)
+        {
+            // Readers start at the position that they have last seen for an instance, so it must not go back.
+            long? former = waiting.Where(one => one.Route.Target == route.Target).Min(one => (long?)one.Position);
+            Add(transaction, routed with { Position = former ?? position, PinnedVersion = version }, route, routing);
+            targets.Add(route.Target);
+        }
+
+        bool IsPinned(EventRoute route) => isPinned && !route.IsPlain;
 
         // A plain handler's instance has no state yet, so the event gets another one if that is on another version.
         bool IsSame(EventRoute old, EventRoute route) =>
             (old.Function, old.IsPlain, old.IsSerial) == (route.Function, route.IsPlain, route.IsSerial)
-            && !(old.IsPlain && isOnOtherVersion);
+            && !(old.IsPlain && old.Target == row.Target.Name && isOnOtherVersion);
 
         string Explain(EventRoute route) =>
-            isPinned
+            IsPinned(route)
                 ? $"Its instance stays on version {own.Version}, where {route.Function}() does not subscribe to it."
                 : $"In version {current.Version}, {route.Function}() no longer subscribes to it.";
     }

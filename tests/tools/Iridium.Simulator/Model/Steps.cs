@@ -50,7 +50,7 @@ internal static class Steps
         Handler[] plain = [.. deployed.Where(one => one.IsPlain && IsOwed(state, delivery, one))];
         Handler[] ordered = [.. InInstance(state, delivery)];
         bool isHeldUp = state.IsHeld || state.Waiting.TakeWhile(one => one != delivery).Contains(first);
-        bool mustStartPlain = !logged.IsAmbiguous && !(delivery.IsStale && isHeldUp);
+        bool mustStartPlain = !logged.IsAmbiguous && !(delivery.AwaitsSubject && isHeldUp);
         foreach (Handler handler in plain)
             yield return new(Start(state, delivery, handler, isOfInstance: false), mustStartPlain);
 

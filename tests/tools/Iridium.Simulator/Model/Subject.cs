@@ -80,7 +80,8 @@ internal sealed record Subject(Timing Timing, Release Deployed)
             IEnumerable<char> served = Runs.Where(run => run.Event == logged.Id).Select(run => run.Handler.Purpose);
             IEnumerable<char> queued = Waiting.Where(one => one.Event == logged.Id).SelectMany(one => one.Purposes);
             string added = before.SequenceEqual(after) ? "" : Set(PurposesOf(after).Except(served).Except(queued));
-            bool mayBeInLine = before.Any(handler => !handler.IsPlain);
+            bool isStale = before.Any(handler => !handler.IsPlain) && !before.SequenceEqual(after);
+            bool awaitsPlain = before.Any(handler => handler.IsPlain && queued.Contains(handler.Purpose));
             next = next.NoteChanges(logged.Id, CountChanges(before, after)) with
             {
                 Waiting = next.Waiting.Change(
@@ -89,7 +90,8 @@ internal sealed record Subject(Timing Timing, Release Deployed)
                         one with
                         {
                             Purposes = Set(one.Purposes + added),
-                            IsStale = one.IsStale || (mayBeInLine && !before.SequenceEqual(after)),
+                            IsStale = one.IsStale || isStale,
+                            AwaitsSubject = one.AwaitsSubject || (isStale && !awaitsPlain),
                             IsInLine = one.IsInLine && !after.Except(before).Any(handler => handler.IsPlain),
                         }
                 ),

@@ -80,8 +80,11 @@ internal sealed record Event(string Id, string Purposes, Act Act)
 /// <param name="IsInLine">Whether it waits for its subject's instance, even if its handler has been removed.</param>
 internal sealed record Delivery(string Event, string Purposes, Window Acknowledged, bool IsInLine)
 {
-    /// <summary>Whether a deploy has changed its handlers while it was in line. It gets the new ones in its turn.</summary>
+    /// <summary>Whether a deploy has changed its handlers while it was in line.</summary>
     public bool IsStale { get; init; }
+
+    /// <summary>Whether it then waited for no plain handler, and gets new ones only in its subject's turn.</summary>
+    public bool AwaitsSubject { get; init; }
 }
 
 /// <summary>A handler that has started.</summary>

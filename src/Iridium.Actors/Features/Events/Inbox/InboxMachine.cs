@@ -237,14 +237,14 @@ internal sealed class InboxMachine(IInboxHost host)
     {
         (InboxQueue queue, InboxPage page) = (delivery.Queue, delivery.Page!);
         InboxRow row = page.Rows[delivery.Index];
+        // That event's handler may have become one of this instance. Even to ask for a turn would fire its timers.
+        if (row.FollowsOtherRouting)
+        {
+            OnAnswer(queue, new Busy("an earlier event of its subject has yet to get the deployed handlers"));
+            return;
+        }
         if (row.Routing == page.Subscriber?.Routing && !EventNames.IsOwnName(row.Target.Name))
         {
-            // That event's handler may have become one of this instance.
-            if (row.FollowsOtherRouting)
-            {
-                OnAnswer(queue, new Busy("an earlier event of its subject has yet to get the deployed handlers"));
-                return;
-            }
             if (_starts.Count >= MaxStarts)
                 _starts.Clear();
             _starts[row.Target] = delivery.Start with { Version = page.Subscriber.Version, Position = row.Position };

@@ -111,7 +111,7 @@ internal sealed record InboxRow(ProgramId Target, string Key, InboxKind Kind, lo
     /// <summary>The version of an instance that stays behind or ahead of its deployment; otherwise null.</summary>
     public int? PinnedVersion { get; init; }
 
-    /// <summary>Whether an earlier event of its subject waits for a plain handler with another routing.</summary>
+    /// <summary>Whether an earlier event of its subject waits for a plain handler with an old routing.</summary>
     public bool FollowsOtherRouting { get; init; }
 
     public EventRoute Route => new(Target.Name, Function, IsSerial, Key[EventRoute.KeyPrefix.Length..]);
@@ -126,6 +126,9 @@ internal sealed record InboxPage(IReadOnlyList<InboxRow> Rows, Subscriber? Subsc
     /// copy is older than that deletion, and does not create a successor.
     /// </summary>
     public long LatestDeletion { get; init; }
+
+    /// <summary>For a timer: the subject's first event that waits for a plain handler with an old routing.</summary>
+    public IReadOnlyList<InboxRow> Unrouted { get; init; } = [];
 }
 
 /// <summary>What becomes of a row that was turned away.</summary>

@@ -63,7 +63,9 @@ internal sealed class InboxTable(SqlDatabase database)
         BytesOf = one => FairQueue.CostOf(one.MaxRows, bytes: 0),
     };
 
-    private sealed record Reading(InboxQueue Queue, long From, bool IsLarge);
+    /// <param name="IsForTimer">Whether to read <see cref="InboxPage.Unrouted"/> too.</param>
+    /// <param name="Routing">The current one, if an earlier read has found it.</param>
+    private sealed record Reading(InboxQueue Queue, long From, bool IsLarge, bool IsForTimer, long? Routing = null);
 
     /// <summary>Selects the events <c>n</c> of an instance from a position on, in their order.</summary>
     /// <remarks>It starts one earlier, because a failed serial event returns just before those that it holds.</remarks>
@@ -159,15 +161,18 @@ internal sealed class InboxTable(SqlDatabase database)
     /// <summary>Reads the first rows of a queue.</summary>
     /// <param name="from">A position before which the instance is known to have no event.</param>
     /// <param name="isLarge">Whether to read only one row, with a payload of any size.</param>
-    public async Task<InboxPage> ReadAsync(InboxQueue queue, long from = 0, bool isLarge = false) =>
-        (await _reads.RunAsync(queue.Target.Tenant, new Reading(queue, from, isLarge)).ConfigureAwait(false))();
+    public Task<InboxPage> ReadAsync(InboxQueue queue, long from = 0, bool isLarge = false) =>
+        ReadAsync(new Reading(queue, from, isLarge, IsForTimer: false));
 
-    /// <summary>Returns the first event of an instance, as of a time that has passed.</summary>
-    public async Task<NextEvent> FindNextEventAsync(ProgramId program, long from, DateTimeOffset now) =>
-        await ReadAsync(new InboxQueue(program), from).ConfigureAwait(false) is { Rows: [var first, ..] } page
-        && first.PublishedAt < now
+    /// <summary>Returns the first event that is or may be for an instance, as of a time that has passed.</summary>
+    public async Task<NextEvent> FindNextEventAsync(ProgramId program, long from, DateTimeOffset now)
+    {
+        var reading = new Reading(new InboxQueue(program), from, IsLarge: false, IsForTimer: true);
+        InboxPage page = await ReadAsync(reading).ConfigureAwait(false);
+        return page.Rows.Concat(page.Unrouted).MinBy(row => row.Position) is { } first && first.PublishedAt < now
             ? new NextEvent(first.PublishedAt, first.Function, first.Key, page.Subscriber?.MarkOf(first))
             : new NextEvent(now);
+    }
 
     /// <summary>Postpones the first row of a queue.</summary>
     /// <remarks>
@@ -350,6 +355,21 @@ internal sealed class InboxTable(SqlDatabase database)
                 AND number = {row.Number} AND revision = {row.Revision} {Db.SkipLocked}
             """;
 
+    /// <remarks>
+    /// The store does not know which routing is current. A read takes that of the instance's own rows for it, and is
+    /// repeated if they do not have it, or if a timer has found a plain row.
+    /// </remarks>
+    private async Task<InboxPage> ReadAsync(Reading reading)
+    {
+        InboxPage page = (await _reads.RunAsync(reading.Queue.Target.Tenant, reading).ConfigureAwait(false))();
+        if (page.Subscriber?.Routing is not { } current || EventNames.IsOwnName(reading.Queue.Target.Name))
+            return page;
+        bool isRight = reading.Routing is null
+            ? page.Unrouted.Count == 0 && page.Rows.All(row => row.Routing == current)
+            : reading.Routing == current;
+        return isRight ? page : await ReadAsync(reading with { Routing = current }).ConfigureAwait(false);
+    }
+
     private static Func<InboxPage> Read(SqlTransaction transaction, Reading reading)
     {
         (ProgramId target, string? notice) = reading.Queue;
@@ -371,8 +391,20 @@ internal sealed class InboxTable(SqlDatabase database)
         SqlText followsOther = $"""
             (SELECT 1 FROM iridium_inbox o {Db.Index("iridium_inbox_subject")}
                 WHERE o.tenant = n.tenant AND o.subject_target = n.target AND o.position >= {reading.From}
-                    AND o.position < n.position AND o.routing <> n.routing ORDER BY o.position LIMIT 1) IS NOT NULL
+                    AND o.position < n.position AND o.event <> n.event
+                    AND o.routing <> COALESCE({reading.Routing}, n.routing) ORDER BY o.position LIMIT 1) IS NOT NULL
             """;
+        // This comes first, so that an event which moves to the instance meanwhile is found by the next statement.
+        SqlQuery<InboxRow>? unrouted = reading.IsForTimer
+            ? transaction.Add(
+                $"""
+                SELECT {Columns(maxBytes: 0)} FROM iridium_inbox n {Db.Index("iridium_inbox_subject")}
+                WHERE n.tenant = {tenant} AND n.subject_target = {target.Name} AND n.position >= {reading.From}
+                    AND COALESCE(n.routing <> {reading.Routing}, TRUE) ORDER BY n.position LIMIT 1
+                """,
+                row => Read(row, target)
+            )
+            : null;
         SqlQuery<InboxRow> rows = transaction.Add(
             $"SELECT {Columns(maxBytes)}, {followsOther} AS follows_other {first}",
             row => Read(row, target) with { FollowsOtherRouting = row.Bool("follows_other") }
@@ -384,7 +416,10 @@ internal sealed class InboxTable(SqlDatabase database)
             new InboxPage(
                 rows.Rows.FindAll(row => row.State is not (InboxState.Waiting or InboxState.Delivered)),
                 subscriber?.Rows.SingleOrDefault()
-            );
+            )
+            {
+                Unrouted = unrouted?.Rows ?? [],
+            };
     }
 
     /// <summary>Returns the columns of a row <c>n</c> for an <see cref="InboxRow"/>.</summary>

@@ -1,0 +1,189 @@
+using Iridium.Actors.Features.Events;
+using Iridium.Runtime.Events;
+using Microsoft.Extensions.Time.Testing;
+using static Iridium.Tests.TestNode;
+
+namespace Iridium.Actors.Tests.Events;
+
+/// <summary>A deploy changes the handlers of an event that waits for a plain one, and for others too.</summary>
+public sealed class ChangedHandlersTests : EventTest
+{
+    private const string Follows = "has yet to get the deployed handlers";
+
+    [Fact]
+    public async Task All_new_plain_handlers_get_an_event_whose_subject_is_held()
+    {
+        string first = $"{Sync}\n{HandlerOf("p", "")}{HandlerOf("s", Serial)}";
+        await PublishBehindFailureAsync(first);
+
+        await ForceAsync($"{Sync}\n{HandlerOf("p2", "")}{HandlerOf("s2", Serial)}{HandlerOf("n", "")}");
+        await ResumeAsync();
+
+        await NotesInAnyOrderAsync("n 1", "p2 1");
+        await ForceAsync(first);
+        await Client.GetProgram("app", "a").DismissFailuresAsync();
+        await NotesAsync("s 1");
+        Assert.Equal((0, 0), (Runs("skipped"), Runs("queued")));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_turn_of_a_plain_handler_does_not_skip_a_removed_one_of_a_held_subject(bool isRolledBack)
+    {
+        string first = $"{Sync}\n{HandlerOf("p", "")}{HandlerOf("s", Serial)}";
+        await PublishBehindFailureAsync(first);
+        await ForceAsync($"{Sync}\n{HandlerOf("p", "")}{HandlerOf("n", "")}");
+        await ResumeAsync();
+        await NotesInAnyOrderAsync("n 1", "p 1");
+
+        if (isRolledBack)
+            await ForceAsync(first);
+        await Client.GetProgram("app", "a").DismissFailuresAsync();
+
+        await (isRolledBack ? NotesAsync("s 1") : RunsAsync(RunStatus.Skipped, 1));
+    }
+
+    [Fact]
+    public async Task The_first_turn_of_an_event_renames_all_of_its_handlers()
+    {
+        await PublishAndDelayAsync(HandlerOf("a", "") + HandlerOf("b", ""), delayed: "b");
+
+        await ForceAsync(HandlerOf("a2", "") + HandlerOf("b2", ""));
+        await ResumeAsync();
+
+        await NotesInAnyOrderAsync("a2 1", "b2 1");
+    }
+
+    [Theory]
+    [InlineData("a", "b")]
+    [InlineData("b", "a")]
+    public async Task Of_two_renamed_plain_handlers_the_one_that_has_not_started_gets_the_event(
+        string delayed,
+        string started
+    )
+    {
+        await PublishAndDelayAsync(HandlerOf("a", "") + HandlerOf("b", ""), delayed);
+        await ResumeAsync();
+        await NotesAsync($"{started} 1");
+
+        await ForceAsync(HandlerOf("a2", "") + HandlerOf("b2", ""));
+        await MakeDueAsync(delayed);
+
+        await NotesAsync($"{delayed}2 1");
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_timer_waits_for_an_earlier_event_whose_plain_handler_has_moved_to_its_instance(
+        bool hasLateEvent
+    )
+    {
+        const string Reminder = """
+            def ring(): note('ring')
+            @on('set', per='subject')
+            def arm(event): send(ring, after=3600)
+            @on('late', per='subject')
+            def late(event): note('late')
+
+            """;
+        FakeTimeProvider time = await RestartWithClockAsync();
+        await ForceAsync(Reminder + HandlerOf("paid", ""));
+        await PublishAsync("set", subject: "a");
+        await Until(() => Runs("succeeded") == 1);
+        await PauseAsync();
+        await Until(Client.GetProgram("app", "a"), now => now.Node is null);
+        await PublishAsync("go", 1, "a");
+        await DelayAsync("paid");
+        time.Advance(TimeSpan.FromHours(2));
+        if (hasLateEvent)
+            await PublishAsync("late", subject: "a");
+        await ForceAsync(Reminder + HandlerOf("paid", ", per='subject'"));
+
+        await ResumeAsync();
+
+        if (hasLateEvent)
+            await ReasonAsync(Follows);
+        var subject = new ProgramId(Client.Tenant, "app/a");
+        NextEvent next = await Host.Services.Session.Store!.Inbox.FindNextEventAsync(subject, 0, time.GetUtcNow());
+        Assert.Equal("paid", next.Handler);
+        await MakeDueAsync("paid");
+        string[] expected = hasLateEvent ? ["paid 1", "ring", "late"] : ["paid 1", "ring"];
+        await Until(() =>
+        {
+            // The instance reads its inbox again only after a pause.
+            time.Advance(TimeSpan.FromMilliseconds(10));
+            return Notes.Count == expected.Length;
+        });
+        await NotesAsync(expected);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_event_is_woken_when_the_earlier_one_turns_out_not_to_be_for_its_instance(bool isDiscarded)
+    {
+        await PublishAndDelayAsync(HandlerOf("got", ""), delayed: "got");
+        await ForceAsync($"{Sync}\n{HandlerOf("got", "")}");
+        await ResumeAsync();
+        await PublishAsync("open", subject: "a");
+        await PauseForGoodAsync(Follows);
+
+        if (isDiscarded)
+            await Client.DiscardEventsAsync(new EventQuery { Deployment = "app", Type = "go" });
+        else
+            await MakeDueAsync("got");
+
+        await NotesInAnyOrderAsync(isDiscarded ? ["open"] : ["got 1", "open"]);
+    }
+
+    private async Task PublishBehindFailureAsync(string source)
+    {
+        await StartNodeAsync();
+        await ForceAsync(source);
+        await PublishAsync("sync", "bad", "a");
+        await NotesAsync("begin bad");
+        await RunsAsync(RunStatus.Failed, 1);
+        await PauseAsync();
+        await PublishAsync("go", 1, "a");
+    }
+
+    private async Task PublishAndDelayAsync(string source, string delayed)
+    {
+        await StartNodeAsync();
+        await ForceAsync(source);
+        await PauseAsync();
+        await PublishAsync("go", 1, "a");
+        await DelayAsync(delayed);
+    }
+
+    private Task PauseAsync() => Client.GetDeploymentHandle("app").SetStateAsync(DeploymentState.Paused);
+
+    private Task ResumeAsync() => Client.GetDeploymentHandle("app").SetStateAsync(DeploymentState.Active);
+
+    /// <summary>Puts a refused row in a state from which neither a deploy nor the end of a pause wakes it.</summary>
+    private Task DelayAsync(string handler) =>
+        Until(() =>
+            Database.Execute(
+                $"""
+                UPDATE iridium_inbox SET state = 'due', due_at = {Never}, revision = revision + 1
+                WHERE function = '{handler}' AND attempts > 0
+                """
+            ) > 0
+        );
+
+    private Task MakeDueAsync(string handler) =>
+        Host.Services.Session.Store!.Database.ExecuteAsync(
+            Client.Tenant,
+            "test",
+            $"UPDATE iridium_inbox SET {InboxTable.MakeDue} WHERE function = {handler}"
+        );
+
+    private async Task NotesInAnyOrderAsync(params string[] expected)
+    {
+        await Until(() => Notes.Count >= expected.Length).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Assert.Equal(expected, Notes.Order());
+        Notes.Clear();
+    }
+}
