@@ -45,6 +45,19 @@ public sealed class ChangedHandlersTests : EventTest
     }
 
     [Fact]
+    public async Task A_handler_that_has_become_plain_under_a_new_name_does_not_also_run_in_an_instance_that_stays()
+    {
+        await PublishBehindFailureAsync($"{Sync}\n{HandlerOf("s", Serial)}");
+        await ForceAsync($"from iridium import upgrading\nassert not upgrading()\n{Sync}\n{HandlerOf("p", "")}");
+        await ResumeAsync();
+
+        await Client.GetProgram("app", "a").DismissFailuresAsync();
+
+        await NotesAsync("p 1");
+        Assert.Equal(0, Database.Count("iridium_run WHERE handler = 's'"));
+    }
+
+    [Fact]
     public async Task The_first_turn_of_an_event_renames_all_of_its_handlers()
     {
         await PublishAndDelayAsync(HandlerOf("a", "") + HandlerOf("b", ""), delayed: "b");

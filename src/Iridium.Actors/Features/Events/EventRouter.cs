@@ -276,7 +276,11 @@ internal sealed class EventRouter(SqlDatabase database)
         StoredEvent addressed = await ScheduleTable.ReaddressAsync(transaction, tenant, current.Deployment, logged);
         EventRoute[] wanted = current.Route(addressed, salt);
         bool isOnOtherVersion = own.Routing != current.Routing;
-        bool isPinned = isOnOtherVersion && !row.Route.IsPlain;
+        // If only plain handlers are left, a new one can be the instance's under another name, and both must not run.
+        bool hasLeftInstance =
+            wanted.All(route => route.IsPlain)
+            && wanted.Any(route => !recipients.Exists(one => one.Function == route.Function));
+        bool isPinned = isOnOtherVersion && !row.Route.IsPlain && !hasLeftInstance;
         if (isPinned)
             wanted = Subscriber.Pin(wanted, own.Route(logged, salt));
         List<Choice> chosen = Subscriber.Choose(wanted, recipients);
