@@ -36,6 +36,7 @@ public sealed class BacktestBudgetTests
             .ReadBackwardAsync(new EventQuery(), CancellationToken.None)
             .ToLookupAsync(logged => logged.Header.Subject);
         var log = new BacktestLog([.. events.Select(subject => subject.Key)], events);
+        SemaphoreSlim batches = node.Services.Tenants[tenant].BacktestBatches;
         using var backtester = new Backtester(
             tenant,
             node.Get<ClientContext>(),
@@ -49,11 +50,16 @@ public sealed class BacktestBudgetTests
         {
             MaxFuel = fuel,
             IsExhaustive = isExhaustive,
-            Progress = done => time.Advance(TimeSpan.FromSeconds(done == 10 ? seconds : 0)),
+            Progress = done =>
+            {
+                Assert.InRange(batches.CurrentCount, 0, 1);
+                time.Advance(TimeSpan.FromSeconds(done == 10 ? seconds : 0));
+            },
         };
 
         Backtest backtest = await backtester.RunAsync(log, node.Services.Clock.Now);
 
         Assert.Equal((covered, covered, 52L), (backtest.Subjects, backtest.Draft.Runs, backtest.TotalSubjects));
+        Assert.Equal(2, batches.CurrentCount);
     }
 }

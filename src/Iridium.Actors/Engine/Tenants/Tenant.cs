@@ -149,6 +149,12 @@ internal sealed class Tenant
     /// <summary>Held while the histories for one request are read, until their memory is reserved.</summary>
     public SemaphoreSlim HistoryRead { get; } = new(1);
 
+    /// <summary>
+    /// Held for each batch of events and answers that a backtest has loaded. One runs while the next is read, and
+    /// concurrent plans take turns, so that their number does not multiply the memory.
+    /// </summary>
+    public SemaphoreSlim BacktestBatches { get; } = new(2);
+
     /// <summary>Held while a client reads one of its stored results, and waits for room for it.</summary>
     public SemaphoreSlim ResultRead { get; } = new(1);
 

@@ -52,6 +52,12 @@ internal sealed class Backtester : IDisposable
     /// <summary>The subjects that have logged events which the deployment itself has caused.</summary>
     private readonly HashSet<string> _dependent = [];
 
+    /// <summary>Subjects that are in the node's memory, with one of <see cref="Tenant.BacktestBatches"/>.</summary>
+    private sealed record LoadedBatch(SubjectHistory[] Subjects, SemaphorePermit Permit) : IDisposable
+    {
+        public void Dispose() => Permit.Dispose();
+    }
+
     /// <param name="time">Measures the time limit; null for the machine's clock.</param>
     public Backtester(
         string tenant,
@@ -116,7 +122,8 @@ internal sealed class Backtester : IDisposable
         long? tenantId = await _queries.FindTenantAsync().WaitAsync(_cancellation).ConfigureAwait(false);
         await WithinBudgetAsync(async () =>
             {
-                SubjectHistory subject = (await LoadAsync(settings, log.Subjects, log).ConfigureAwait(false))[0];
+                using LoadedBatch loaded = await LoadAsync(settings, log.Subjects, log).ConfigureAwait(false);
+                SubjectHistory subject = loaded.Subjects[0];
                 IEnumerable<PastEvent> caused = subject.Events.Where(past =>
                     past.Cause is not null && past.Number != only.Number
                 );
@@ -204,16 +211,16 @@ internal sealed class Backtester : IDisposable
     /// </summary>
     private async Task RunBatchesAsync(BacktestSettings settings, string[][][] batches, BacktestLog log)
     {
-        Task<SubjectHistory[]>? next = null;
+        Task<LoadedBatch>? next = null;
         try
         {
             foreach ((int index, string[][] batch) in batches.Index())
             {
-                SubjectHistory[] subjects = await (next ?? LoadBatchAsync(batch)).ConfigureAwait(false);
+                using LoadedBatch loaded = await (next ?? LoadBatchAsync(batch)).ConfigureAwait(false);
                 // The first batch shares the worker and the fuel with no other, so that something is covered.
                 next = index > 0 && index + 1 < batches.Length ? LoadBatchAsync(batches[index + 1]) : null;
-                Link(subjects, log);
-                await RunAsync(settings, [.. batch], subjects).ConfigureAwait(false);
+                Link(loaded.Subjects, log);
+                await RunAsync(settings, [.. batch], loaded.Subjects).ConfigureAwait(false);
             }
         }
         catch when (next is not null)
@@ -221,10 +228,12 @@ internal sealed class Backtester : IDisposable
             // A load that outlived the backtest would use fuel that its result does not show.
             await _stop.CancelAsync().ConfigureAwait(false);
             await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (next.IsCompletedSuccessfully)
+                (await next.ConfigureAwait(false)).Dispose();
             throw;
         }
 
-        Task<SubjectHistory[]> LoadBatchAsync(string[][] batch) =>
+        Task<LoadedBatch> LoadBatchAsync(string[][] batch) =>
             LoadAsync(settings, [.. batch.SelectMany(group => group)], log);
     }
 
@@ -239,7 +248,22 @@ internal sealed class Backtester : IDisposable
     }
 
     /// <remarks>It runs beside another batch, so it must change no field.</remarks>
-    private async Task<SubjectHistory[]> LoadAsync(BacktestSettings settings, string[] names, BacktestLog log)
+    private async Task<LoadedBatch> LoadAsync(BacktestSettings settings, string[] names, BacktestLog log)
+    {
+        Tenant owner = await _node.Tenants.GetAsync(_deployment.Tenant).ConfigureAwait(false);
+        var permit = await SemaphorePermit.TakeAsync(owner.BacktestBatches, _stop.Token).ConfigureAwait(false);
+        try
+        {
+            return new LoadedBatch(await ReadAsync(settings, names, log).ConfigureAwait(false), permit);
+        }
+        catch
+        {
+            permit.Dispose();
+            throw;
+        }
+    }
+
+    private async Task<SubjectHistory[]> ReadAsync(BacktestSettings settings, string[] names, BacktestLog log)
     {
         long[] numbers = [.. names.SelectMany(name => log.Events[name]).Select(logged => logged.Number)];
         var whole = (await _queries.ReadAsync(numbers).WaitAsync(_stop.Token).ConfigureAwait(false)).ToDictionary();
