@@ -80,7 +80,8 @@ internal static class LinuxConfinement
         if (prctl(PrSetNoNewPrivileges, 1, 0, 0, 0) != 0)
             return Failure("prctl(PR_SET_NO_NEW_PRIVS)");
         DropCapabilities();
-        ForbidChanges();
+        if (!TryForbidChanges())
+            return Failure("Landlock");
         CloseInheritedDescriptors();
         addressSpaceBytes = Math.Min(addressSpaceBytes, AddressSpaceLimit ?? long.MaxValue);
         return Directory.GetDirectories(Threads).Length == 1 ? Limit(addressSpaceBytes) : Restart(addressSpaceBytes);
@@ -205,13 +206,14 @@ internal static class LinuxConfinement
     /// <summary>
     /// Uses Landlock, where the kernel has it, to forbid changing files, TCP, and signals to other processes.
     /// </summary>
-    private static void ForbidChanges()
+    /// <returns>False if the kernel has it, and has refused the rules.</returns>
+    private static bool TryForbidChanges()
     {
         // LANDLOCK_CREATE_RULESET_VERSION in linux/landlock.h.
         const int ReturnVersion = 1;
         long version = syscall(LandlockCreateRuleset, 0, 0, ReturnVersion);
         if (version < 1)
-            return;
+            return true;
         // A ruleset without rules forbids every right that it handles. The rights are those of linux/landlock.h.
         const long WritesCreatesAndRemoves = 0x1FF2;
         long truncates = version >= 3 ? 0x4000 : 0;
@@ -219,10 +221,10 @@ internal static class LinuxConfinement
         long reachesOtherProcesses = version >= 6 ? 0b11 : 0;
         long[] handled = [WritesCreatesAndRemoves | truncates, bindsAndConnects, reachesOtherProcesses];
         long ruleset = syscall(LandlockCreateRuleset, handled, handled.Length * sizeof(long), 0);
-        if (ruleset < 0)
-            return;
-        syscall(LandlockRestrictSelf, ruleset, 0, 0);
+        if (ruleset < 0 || syscall(LandlockRestrictSelf, ruleset, 0, 0) != 0)
+            return false;
         _ = close((int)ruleset);
+        return true;
     }
 
     [DllImport("libc", SetLastError = true)]
