@@ -30,6 +30,7 @@ internal sealed class TicklessScheduler : SchedulerBase, IDisposable
     private readonly ITimer _timer;
     private long _added;
     private long _wakeAt = long.MaxValue;
+    private bool _isDisposed;
 
     public TicklessScheduler(Config config, ILoggingAdapter log)
         : this(config, log, TimeProvider.System) { }
@@ -59,6 +60,8 @@ internal sealed class TicklessScheduler : SchedulerBase, IDisposable
     /// <summary>Runs each remaining task once, as Akka.NET does, so that nobody waits for one for ever.</summary>
     public void Dispose()
     {
+        lock (_entries)
+            _isDisposed = true;
         _timer.Dispose();
         RunUntil(long.MaxValue);
     }
@@ -84,7 +87,7 @@ internal sealed class TicklessScheduler : SchedulerBase, IDisposable
         InternalScheduleOnce(delay, action.Run, cancelable);
 
     protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable? cancelable) =>
-        Add(After(delay), action, interval: null, cancelable?.Token ?? default);
+        Schedule(delay, action, interval: null, cancelable);
 
     protected override void InternalScheduleRepeatedly(
         TimeSpan initialDelay,
@@ -98,22 +101,31 @@ internal sealed class TicklessScheduler : SchedulerBase, IDisposable
         TimeSpan interval,
         Action action,
         ICancelable? cancelable
-    ) => Add(After(initialDelay), action, interval, cancelable?.Token ?? default);
+    ) => Schedule(initialDelay, action, interval, cancelable);
 
     /// <summary>Returns the first tick after a delay.</summary>
     private long After(TimeSpan delay) =>
         ((Now + (long)delay.TotalMilliseconds + 1) / TickMilliseconds + 1) * TickMilliseconds;
 
-    private void Add(long due, Action task, TimeSpan? interval, CancellationToken token)
+    private void Schedule(TimeSpan delay, Action task, TimeSpan? interval, ICancelable? cancelable)
+    {
+        if (!TryAdd(After(delay), task, interval, cancelable?.Token ?? default))
+            throw new SchedulerException("The actor system has stopped, so the task would never run.");
+    }
+
+    private bool TryAdd(long due, Action task, TimeSpan? interval, CancellationToken token)
     {
         lock (_entries)
         {
+            if (_isDisposed)
+                return false;
             var entry = new Entry(due, ++_added, task, interval, token);
             _entries.Add(entry);
             // A cancelled timer of an hour must not keep its actor in memory.
             entry.Removal = token.UnsafeRegister(_ => Remove(entry), null);
             if (due < _wakeAt)
                 WakeAt(due);
+            return true;
         }
     }
 
@@ -141,7 +153,7 @@ internal sealed class TicklessScheduler : SchedulerBase, IDisposable
                     entry.Task();
                     // It keeps its phase, so that it goes on sharing ticks, but does not make up for a stall.
                     if (entry.Interval is { } interval)
-                        Add(
+                        TryAdd(
                             Math.Max(entry.Due + (long)interval.TotalMilliseconds, After(default)),
                             entry.Task,
                             interval,

@@ -47,6 +47,18 @@ public sealed class TicklessSchedulerTests : IDisposable
     }
 
     [Fact]
+    public void Its_end_runs_each_task_once_and_rejects_new_ones()
+    {
+        Tasks.ScheduleRepeatedly(TimeSpan.FromHours(1), TimeSpan.FromHours(1), () => _ran.Add("tick"));
+
+        _scheduler.Dispose();
+        _scheduler.Dispose();
+
+        Assert.Equal(["tick"], _ran);
+        Assert.Throws<SchedulerException>(() => Once("late", 0));
+    }
+
+    [Fact]
     public void A_task_that_throws_stops_no_other()
     {
         Tasks.ScheduleOnce(TimeSpan.Zero, () => throw new InvalidOperationException());
