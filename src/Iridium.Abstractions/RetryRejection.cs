@@ -39,4 +39,7 @@ public enum RetryRejection
     /// <c>RepeatStep</c> allows that.
     /// </summary>
     StepWouldRepeat = 9,
+
+    /// <summary>The run's handler has been renamed or removed. A redelivery follows a new name.</summary>
+    HandlerGone = 10,
 }

@@ -14,6 +14,8 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
     /// <summary>What each slice counts, so that a history without computation is bounded too.</summary>
     private const int SliceOverhead = 100;
 
+    private long? _failedRun;
+
     public RetryVerdict Run()
     {
         copies.Overhead = SliceOverhead;
@@ -34,8 +36,13 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
         }
     }
 
-    private static RetryVerdict.Rejected Reject(RetryRejection reason, string message, string? difference) =>
-        new(reason, RetryBuilder.Shorten(message), difference is null ? null : RetryBuilder.Shorten(difference));
+    private RetryVerdict.Rejected Reject(RetryRejection reason, string message, string? difference) =>
+        new(
+            reason,
+            RetryBuilder.Shorten(message),
+            difference is null ? null : RetryBuilder.Shorten(difference),
+            _failedRun
+        );
 
     private static bool Has(HistorySegment segment, Func<JournalRecord, bool> isWanted) =>
         segment.Entries.Any(entry => entry.Parse().Records.Any(isWanted));
@@ -137,6 +144,7 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
         if (outcome.Result.Failure == 0)
             throw new RetryRefusal(RetryRejection.NoFailure, "the call has succeeded");
         hasFailure = true;
+        _failedRun = outcome is { IsFailure: true, IsUnobserved: true } ? outcome.Run : null;
         if (FindCaller(outcome) is { } caller)
             return caller;
         return FailedAttempt.Find(recording.Items, outcome) is { } attempt ? Build(context, recording, attempt) : null;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Google.Protobuf;
+using Iridium.Palladium.Code;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library.Modules.Programs;
@@ -419,9 +420,19 @@ internal sealed class RetryBuilder(
     {
         copy.Upgrades.ClearInheritedCall();
         UpgradeOutcome? outcome = copies.Upgrade(copy, target, copy.Now, fuel: 0);
-        return outcome is { Rejection: null }
-            ? outcome
-            : throw new RetryRefusal(
+        if (outcome is { Rejection: null })
+            return outcome;
+        // A rewound event is a queued call, which keeps its handler's name. Only a redelivery routes it again.
+        string[] handlers = [.. Handler.Parse(target.Target.Template.Handlers).Select(one => one.Function)];
+        Call? stranded = copy.Inbox.Queued.FirstOrDefault(one =>
+            one is { Event: not null, Function: not "" } && !handlers.Contains(one.Function)
+        );
+        throw Failure.IsFailure && stranded is not null
+            ? new RetryRefusal(
+                RetryRejection.HandlerGone,
+                $"the handler {stranded.Function}() no longer exists in version {target.Version}"
+            )
+            : new RetryRefusal(
                 RetryRejection.UpgradeRejected,
                 $"its state at the start of the call rejects version {target.Version}",
                 outcome?.Rejection

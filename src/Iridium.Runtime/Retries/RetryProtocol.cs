@@ -148,7 +148,8 @@ internal abstract record RetryVerdict : WorkerResponse
     /// <summary>A retry with the same idempotency key has been committed.</summary>
     public sealed record Repeated(RetrySummary Summary) : RetryVerdict;
 
-    public sealed record Rejected(RetryRejection Reason, string Message, string? Difference) : RetryVerdict;
+    /// <param name="Run">The key of the run that it has found, if its failure was an open one.</param>
+    public sealed record Rejected(RetryRejection Reason, string Message, string? Difference, long? Run) : RetryVerdict;
 
     /// <summary>The program is excluded, and has had no retry with the key.</summary>
     public sealed record Unmatched : RetryVerdict;

@@ -651,6 +651,25 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
     }
 
     [Fact]
+    public async Task A_run_of_a_renamed_handler_can_be_started_anew_and_not_retried()
+    {
+        const string Source = "from iridium import on\n@on('invoice.created')\ndef book(event): 1 / 0";
+        IridiumClient client = host.Application.Acme.ForTenant("renamed");
+        using HttpClient http = await host.LogInAsync("renamed");
+        await client.DeployAsync("ledger", new ProgramSource(Source, "ledger.py"));
+        await PublishAsync(client, "invoice.created", 0);
+        await UntilAsync(client, RunStatus.Failed, 1);
+        Assert.Contains("Retry all", await http.GetStringAsync("automation?name=ledger"));
+
+        await client.DeployAsync("ledger", new ProgramSource(Source.Replace("book", "enter"), "ledger.py"));
+
+        string timeline = TextOf(await http.GetStringAsync("activity?subject=invoice-0"));
+        Assert.Matches("Start anew.* no longer has its handler", timeline);
+        Assert.DoesNotContain("Retry", timeline);
+        Assert.DoesNotContain("Retry all", await http.GetStringAsync("automation?name=ledger"));
+    }
+
+    [Fact]
     public async Task Every_page_calls_a_recipe_by_its_title()
     {
         IridiumClient client = host.Application.Acme.ForTenant("titles");

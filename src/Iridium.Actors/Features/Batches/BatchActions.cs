@@ -189,8 +189,6 @@ internal sealed class BatchActions(
         BatchSelector selector
     )
     {
-        if (BatchDefinition.HasEnded(row))
-            return Decided(program, JobOutcomeStatus.Skipped, BatchReceipt.Ended.Detail);
         if (tenant.CallRate?.TryTake() == false)
             return new BatchDecision(program, Status: null);
         var retrier = new Retrier(context, node, store, CancellationToken.None)

@@ -65,14 +65,12 @@ internal sealed class Retrier(
             IsWaiting = options.Waiting,
             Run = options.Run,
         };
+        order = await ChooseRunAsync(program, order).ConfigureAwait(false);
         DateTimeOffset deadline = node.Clock.Now + node.Options.Limits.CallTimeout / 2;
         for (int attempts = 0; attempts < MaxAttempts; )
         {
-            // An event's own instance ends as soon as another repair has closed its failure.
-            if (order.IsExcluded && program.State.Status.IsFinal)
-                return null;
             var plan = new Plan(options.IdempotencyKey, options.RepeatStep);
-            RetryResult? result = await PlanAsync(plan, program, order).ConfigureAwait(false);
+            RetryResult? result = await PlanUnlessLostAsync(plan, program, order).ConfigureAwait(false);
             if (result is null || options.DryRun)
                 return result;
             DeploymentStates.RequireActive(program.Origin.Deployment, program.DeploymentState);
@@ -106,6 +104,45 @@ internal sealed class Retrier(
             ? RetryRules.Reject(trial.Program.Id, rejected.Reason, rejected.Message, rejected.Difference)
             : TenantCopies.Impossible($"it answered with {trial.Verdict.GetType().Name}");
 
+    /// <summary>Chooses the latest open failure, unless the order says what to retry.</summary>
+    private async Task<RetryOrder> ChooseRunAsync(ProgramRecord program, RetryOrder order) =>
+        program.OpenFailures > 0 && order is { Call: null, Run: null, IsWaiting: false }
+            ? order with
+            {
+                Run = await store.Runs.FindLatestFailedAsync(program).ConfigureAwait(false),
+            }
+            : order;
+
+    /// <remarks>
+    /// What a winning repair does next can cause any rejection, whose advice would repeat finished work. A repair
+    /// closes the run before it does anything else, so the run is read after the rejection.
+    /// </remarks>
+    private async Task<RetryResult?> PlanUnlessLostAsync(Plan plan, ProgramRecord program, RetryOrder order)
+    {
+        try
+        {
+            // An event's own instance ends as soon as another repair has closed its failure.
+            bool hasEnded = order.IsExcluded && program.State.Status.IsFinal;
+            if (!hasEnded && await PlanAsync(plan, program, order).ConfigureAwait(false) is { } result)
+                return result;
+        }
+        catch (RetryRejectedException) when (order is { Call: null, IsWaiting: false })
+        {
+            if (order.Run is not null || program.OpenFailures > 0)
+                await RequireFailedAsync(program, order.Run).ConfigureAwait(false);
+            throw;
+        }
+        if (!order.IsWaiting)
+            await RequireFailedAsync(program, order.Run).ConfigureAwait(false);
+        return null;
+    }
+
+    private async Task RequireFailedAsync(ProgramRecord program, long? run)
+    {
+        if (await store.Runs.IsRepairedAsync(program, run).ConfigureAwait(false))
+            throw RetryRules.Lost(program.Id);
+    }
+
     private async Task<RetryResult?> PlanAsync(Plan plan, ProgramRecord program, RetryOrder order)
     {
         Trial trial = await TryAsync(program, order).ConfigureAwait(false);
@@ -135,6 +172,9 @@ internal sealed class Retrier(
                     RepeatedSteps = [.. plan.RepeatedSteps.Take(RetrySummary.MaxLines)],
                     RepeatedEffects = [.. plan.RepeatedEffects.Take(RetrySummary.MaxLines)],
                 };
+            case RetryVerdict.Rejected { Run: { } run } when order.Run is null:
+                await RequireFailedAsync(program, run).ConfigureAwait(false);
+                throw FailureOf(trial);
             default:
                 throw FailureOf(trial);
         }
@@ -150,6 +190,7 @@ internal sealed class Retrier(
             if (await FindAsync(callee.Tenant, has.Program).ConfigureAwait(false) is { } caller)
             {
                 var order = new RetryOrder(RetryMode.Resume, Call: null) { IdempotencyKey = plan.Key };
+                order = await ChooseRunAsync(caller, order).ConfigureAwait(false);
                 RetryResult? result = await PlanAsync(plan, caller, order).ConfigureAwait(false);
                 if (plan.Calls.Contains((callee.Name, has.Program, has.Message)))
                     return result!;
@@ -185,7 +226,7 @@ internal sealed class Retrier(
         foreach (ProgramRun run in change.Commit.Runs.Where(run => run.Status == RunStatus.Retried))
         {
             if (await store.Runs.IsClosedAsync(program, run).ConfigureAwait(false))
-                throw RetryRules.Reject(program.Id, RetryRejection.NoFailure, "its run was redelivered or dismissed");
+                throw RetryRules.Lost(program.Id);
         }
         plan.Changes.Add(change);
         return change;
@@ -277,8 +318,6 @@ internal sealed class Retrier(
     private async Task<Trial> TryAsync(ProgramRecord program, RetryOrder order)
     {
         RetryRules.RequireRetryable(program);
-        if (program.OpenFailures > 0 && order is { Call: null, Run: null, IsWaiting: false })
-            order = order with { Run = await store.Runs.FindLatestFailedAsync(program).ConfigureAwait(false) };
         try
         {
             OfferedVersion? target = await FindTargetAsync(program).ConfigureAwait(false);

@@ -40,6 +40,10 @@ internal static class RetryRules
         );
     }
 
+    /// <summary>Returns the rejection of a retry that has lost to another repair.</summary>
+    public static RetryRejectedException Lost(ProgramId program) =>
+        Reject(program, RetryRejection.NoFailure, "its run was retried, redelivered or dismissed");
+
     /// <summary>Returns what the reader can do next. A customer reads it too, so it names no command.</summary>
     private static string AdviceFor(RetryRejection reason) =>
         reason switch
@@ -51,6 +55,7 @@ internal static class RetryRules
             RetryRejection.UpgradeRejected => "Deploy a version that accepts that state, and retry again.",
             RetryRejection.StepWouldRepeat => "If that may happen twice, retry again and choose to repeat the step.",
             RetryRejection.CallerContinued => "Check what the caller has done, and make a new call if one is needed.",
+            RetryRejection.HandlerGone => "If it was renamed, redeliver the event. Otherwise dismiss the failure.",
             _ => "Check what the call has done. Then redeliver its event, make a new call, or dismiss the failure.",
         };
 

@@ -39,6 +39,18 @@ internal static class RunRepairs
                 WHERE {RunTable.IsOfCall(program, run.Key)} AND retry = 0), {!run.IsObserved})
             """;
 
+    /// <summary>Returns the condition that no repair has closed a run, or that its retry has failed again.</summary>
+    /// <param name="key">Null for any open failure of the program.</param>
+    public static SqlText NeedsRepair(ProgramRecord program, long? key)
+    {
+        if (key is null)
+            return HasFailed($"{program.Instance}");
+        return $"""
+            EXISTS (SELECT 1 FROM iridium_run WHERE {RunTable.IsOfCall(program, key.Value)} AND retry = 0
+                AND {Db.Unindexed("status")} IN ('failed', 'raised', 'cancelled'))
+            """;
+    }
+
     /// <summary>Returns a query for each run that a commit retries. It finds a row unless the run is closed.</summary>
     public static IEnumerable<SqlStatement> LockRetried(SqlTransaction transaction, ProgramCommit commit)
     {

@@ -356,6 +356,9 @@ internal sealed class RunTable(SqlDatabase database)
     public Task<bool> IsClosedAsync(ProgramRecord program, ProgramRun run) =>
         database.FindAsync<bool>(program.Id.Tenant, $"SELECT TRUE WHERE {RunRepairs.IsClosed(program, run)}");
 
+    public Task<bool> IsRepairedAsync(ProgramRecord program, long? key) =>
+        database.FindAsync<bool>(program.Id.Tenant, $"SELECT TRUE WHERE NOT {RunRepairs.NeedsRepair(program, key)}");
+
     public async Task<IReadOnlyList<ListedRun>> ListAsync(string tenant, RunSelection query)
     {
         string? status = query.Status is { } wanted ? StoredName.Of(wanted) : null;

@@ -25,7 +25,7 @@ internal static class RepairActions
             "small"
         );
         Html retry = AskButton(visit.Link("try-repair", ("name", name)), "Retry all…", "small primary");
-        return $"{dismiss}{(await AreAllOvertakenAsync(visit, name) ? None : retry)}";
+        return $"{dismiss}{(await CanNoneContinueAsync(visit, name) ? None : retry)}";
     }
 
     public static async Task<Html> AskAsync(Visit visit)
@@ -94,14 +94,17 @@ internal static class RepairActions
         return Done($"The failed runs are being {(action == JobAction.Retry ? "retried" : "dismissed")}.");
     }
 
-    /// <summary>Returns whether a later event has succeeded in the instance of each failed run.</summary>
-    private static async Task<bool> AreAllOvertakenAsync(Visit visit, string name)
+    /// <summary>Returns whether each failed run has lost its handler, or a later event has overtaken it.</summary>
+    private static async Task<bool> CanNoneContinueAsync(Visit visit, string name)
     {
         ListedRun[] failed = await ListAsync(new(MaxExamined + 1, name, Status: RunStatus.Failed));
         if (failed.Length > MaxExamined)
             return false;
+        Deployment? current = await visit.Client.GetDeploymentAsync(name, visit.Cancellation);
         foreach (ListedRun last in failed.DistinctBy(run => run.Program))
         {
+            if (RunView.HasLostHandler(last, current))
+                continue;
             var succeeded = new RunSelection(1, Program: last.Program, Status: RunStatus.Succeeded);
             ListedRun[] latest = await ListAsync(succeeded);
             // An event that has started before the failure does not prevent a retry.

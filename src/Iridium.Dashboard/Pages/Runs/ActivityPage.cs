@@ -366,13 +366,16 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
         run.Run is { EndedAt: null, DueAt: { } due } ? due : run.Run.StartedAt;
 
     private Html Entry(ListedRun run) =>
-        Entry(
-            $"run {run.Number}",
-            RunView.CauseOf(run),
-            TimeOf(run),
-            None,
-            RunView.Render(visit, run, TitleOf(run.Deployment), isOvertaken: false)
-        );
+        Entry($"run {run.Number}", RunView.CauseOf(run), TimeOf(run), None, Render(run, isOvertaken: false));
+
+    private Html Render(ListedRun run, bool isOvertaken)
+    {
+        string? obstacle =
+            isOvertaken ? RunView.Overtaken
+            : RunView.HasLostHandler(run, automations.Find(one => one.Name == run.Deployment)) ? RunView.HandlerGone
+            : null;
+        return RunView.Render(visit, run, TitleOf(run.Deployment), obstacle);
+    }
 
     private Html Entry(LoggedEvent logged, IEnumerable<ListedRun> runs, Func<ListedRun, bool> isOvertaken)
     {
@@ -390,7 +393,7 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
                 : None;
             return $"""<li class="run row silence"><span class="grow muted">{why.Text}</span>{action}</li>""";
         });
-        Html outcomes = Each(runs, run => RunView.Render(visit, run, TitleOf(run.Deployment), isOvertaken(run)));
+        Html outcomes = Each(runs, run => Render(run, isOvertaken(run)));
         return Entry(
             $"event {logged.Number}",
             EventNames.IsSystem(logged.Type) ? HeadlineOf(logged) : RunView.TypeOf(logged.Type),

@@ -13,6 +13,13 @@ internal static class RunView
     public const string Overtaken =
         "This run cannot continue, because the automation has since done other work for its subject.";
 
+    public const string HandlerGone = "This run cannot continue, because the automation no longer has its handler.";
+
+    /// <summary>Returns whether a deploy has renamed or removed a run's handler, which prevents its retry.</summary>
+    public static bool HasLostHandler(ListedRun run, Deployment? current) =>
+        run.Run.Cause is { Trigger: "Event" } cause
+        && current?.Triggers.All(one => one.Handler != cause.Function) == true;
+
     /// <summary>Links to the timeline that has a run.</summary>
     public static string LinkTo(Visit visit, ListedRun run) =>
         run.Run.Cause switch
@@ -58,8 +65,8 @@ internal static class RunView
     }
 
     /// <param name="title">That of its automation.</param>
-    /// <param name="isOvertaken">Whether a later event is known to have run with its variables.</param>
-    public static Html Render(Visit visit, ListedRun listed, string title, bool isOvertaken)
+    /// <param name="obstacle">What is known to prevent a retry; null if nothing is.</param>
+    public static Html Render(Visit visit, ListedRun listed, string title, string? obstacle)
     {
         ProgramRun run = listed.Run;
         Html target = When(
@@ -80,9 +87,12 @@ internal static class RunView
             <li class="run" data-path="{listed.Number}"><div class="row">
               <a class="name" href="{visit.Link("automation", ("name", listed.Deployment))}">{title}</a>
               <code class="muted">{run.Cause.Function}()</code>{target}{Status(run.Status)}
-              <div class="row end grow">{Buttons(visit, listed, title, isOvertaken)}</div></div>
+              <div class="row end grow">{Buttons(visit, listed, title, canContinue: obstacle is null)}</div></div>
               <div>{steps}</div><div>{OutcomeOf(visit, listed)}
-                {When(isOvertaken && run.Status == RunStatus.Failed, $"<p class=\"muted\">{Overtaken}</p>")}</div>
+                {When(
+                obstacle is not null && run.Status == RunStatus.Failed,
+                $"<p class=\"muted\">{obstacle}</p>"
+            )}</div>
               {When(visit.SeesCluster, Details(visit, listed))}</li>
             """;
     }
@@ -239,7 +249,7 @@ internal static class RunView
         };
     }
 
-    private static Html Buttons(Visit visit, ListedRun run, string title, bool isOvertaken)
+    private static Html Buttons(Visit visit, ListedRun run, string title, bool canContinue)
     {
         Html debug = run.Run.Status == RunStatus.Retried ? None : DebugButton(visit, run);
         if (!visit.Can(IridiumRoles.Operate))
@@ -259,7 +269,7 @@ internal static class RunView
             Button(visit.Link("dismiss", ("name", run.Program)), "Dismiss", question, "small")
         );
         // No retry continues a send.
-        if (isOvertaken || run.Run.Target is not null)
+        if (!canContinue || run.Run.Target is not null)
             return $"{debug}{dismiss}{RedeliveryActions.RenderAnewButton(visit, run, "small")}";
         Html retry = AskButton(
             visit.Link("try-retry", ("name", run.Program), ("run", ~run.Run.Key), ("listed", run.Number)),
