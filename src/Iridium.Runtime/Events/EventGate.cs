@@ -178,11 +178,15 @@ internal sealed class EventGate(
     /// <summary>Returns whether a serial handler has yet to return or to reach its first wait.</summary>
     /// <remarks>
     /// A timer's call that joined the queue meanwhile would pass the backlog, and would run even if the handler failed.
+    /// An <c>await</c> that ready tasks complete is no such wait, because those run before any queued call.
     /// </remarks>
     public bool IsStartingSerial(RuntimeMachine machine)
     {
         if (_isOwn || !inbox.SerialCalls.Any())
             return false;
+        bool isWorking = UnsettledAt > 0 && (machine.IsRunning || machine.Loop.IsBusy);
+        if (isWorking && inbox.SerialCalls.Any(call => call.Event.PublishedAt == UnsettledAt))
+            return true;
         Call? adopted = machine is { IsRunning: true, Step: LoopStep.Adopt }
             ? inbox.FindTask(machine.Calls!.StepArgument)
             : null;

@@ -374,12 +374,14 @@ public sealed class EventTimerTests : EventTest
         await NotesAsync("ring");
     }
 
-    [Fact]
-    public async Task A_timer_does_not_pass_the_backlog_of_a_serial_handler_that_blocks()
+    [Theory]
+    [InlineData("def go(event):")]
+    [InlineData("async def go(event):\n    await asyncio.create_task(asyncio.sleep(0))")]
+    public async Task A_timer_does_not_pass_the_backlog_of_a_serial_handler_that_blocks(string start)
     {
         FakeTimeProvider time = await RestartWithClockAsync();
-        const string Go = "@on('go', per='subject', serial=True)\ndef go(event):\n    wait()\n    note('go')";
-        await DeployAsync("app", Alarm("send(ring, after=3600)") + Go);
+        string go = $"@on('go'{Serial})\n{start}\n    wait()\n    note('go')";
+        await DeployAsync("app", Alarm("send(ring, after=3600)") + go);
         await PublishAsync("set");
         await Until(() => Runs("succeeded") == 1);
         await PublishDuringPauseAsync("go", time, count: 2);
