@@ -95,11 +95,15 @@ public sealed class MembershipPolicyTests
         Assert.Equal("8 s: remove 3", NextVerdicts());
     }
 
-    [Fact]
-    public void The_lease_of_a_lost_node_does_not_remove_a_successor_that_is_still_joining()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_lease_of_a_lost_node_does_not_remove_a_successor_that_is_still_joining(bool isViewStale)
     {
         Form(3);
         Lose(3);
+        if (isViewStale)
+            _unreachable.Remove(3);
 
         _table[4] = Row(4) with { Alias = "node3", HasLease = false };
 

@@ -140,13 +140,19 @@ internal sealed record MembershipPolicy(ClusterView View, Observations Seen, Mem
         bool isUnreachable = member is not { IsReachable: true };
         if (isUnreachable && node.IsStopping)
             return "it has stopped";
-        // A holder that cannot be reached may be the predecessor, whose lease has outlived it while the store was out.
-        if (isUnreachable && nodes.Any(other => other.HasLease && other.Alias == node.Alias && View.Reaches(other)))
+        if (isUnreachable && nodes.Any(other => Replaces(other, node)))
             return "a new node has its alias";
         return !View.IsInContact(node) && Seen.Of(node).Unreachable >= Options.UnreachableTimeout
             ? $"it has no lease, and has been unreachable for {Options.UnreachableTimeout.TotalSeconds} s"
             : null;
     }
+
+    /// <remarks>
+    /// The holder may instead be the predecessor, whose lease has outlived it. A view that has waited for the lock can
+    /// even reach that one still, and lack the new node. But the predecessor has not written its row since.
+    /// </remarks>
+    private bool Replaces(NodeRecord holder, NodeRecord node) =>
+        holder.HasLease && holder.Alias == node.Alias && View.Reaches(holder) && holder.RenewedAt >= node.RenewedAt;
 
     private bool HasLapsed(NodeRecord node) => Seen.Of(node).Silence > Options.LeaseDuration;
 
