@@ -57,7 +57,7 @@ internal sealed record Booking(string Id, Form Form, Chore[] Chores)
 
         foreach (RunVersion run in runs.SelectMany(run => run).Where(run => run.Status == RunStatus.Cancelled))
         {
-            if (!MayBeCancelled || run.Outcome is "")
+            if (IsTakenBack(run) ? Count(RunStatus.Retried) == 0 : !MayBeCancelled || run.Outcome is "")
                 yield return $"A run is cancelled only if someone has stopped it, and says who, but {run}";
         }
         foreach (var same in effects.GroupBy(effect => (effect.What, effect.Draw)))
@@ -89,7 +89,9 @@ internal sealed record Booking(string Id, Form Form, Chore[] Chores)
         {
             RunVersion[] own = [.. runs.Where(run => Mentions(run, $"{Id} {chore}'")).Select(run => run[^1])];
             bool isTimer = chore is Chore.Timer or Chore.FailingTimer or Chore.TimerToOther;
-            bool isExcused = own.Any(run => run.Status is RunStatus.Cancelled or RunStatus.Dismissed);
+            bool isExcused = own.Any(run =>
+                run.Status is RunStatus.Cancelled or RunStatus.Dismissed && !IsTakenBack(run)
+            );
             if (!draws[$"{chore}"].Contains(returned[^1]) && !(isExcused && chore >= Chore.Send))
                 yield return $"A succeeded run has all of its effects, but no run says why '{Id} {chore}' is missing";
             if (isTimer && !own.Any(run => run.HasEvent))
@@ -103,6 +105,10 @@ internal sealed record Booking(string Id, Form Form, Chore[] Chores)
                     .Count()
             );
     }
+
+    /// <summary>A retry can continue before the point at which a timer was set, and must then set it again.</summary>
+    private static bool IsTakenBack(RunVersion run) =>
+        run is { Handler: null, Outcome: "A retry has taken back its timer." };
 
     private static bool IsLate(Effect effect, TimeSpan end) =>
         effect.What == "returns" && effect.RequestedBy > end + TimeSpan.FromSeconds(1);
