@@ -176,6 +176,10 @@ public sealed class QuotaTests : EventTest
         await NotesAsync("began", "ended");
     }
 
+    /// <remarks>
+    /// A count just below the ceiling admits all sends that are on their way. If each program started two, those would
+    /// double the bytes and reach the bound by themselves. So only every other generation does, which adds half.
+    /// </remarks>
     [Theory]
     [InlineData("for key in range(10**9): send(instance('box', str(key)).grow, os.urandom(2000), 0)")]
     [InlineData("send(instance('box', 'x').grow, os.urandom(2000), 2)")]
@@ -184,7 +188,7 @@ public sealed class QuotaTests : EventTest
         await DeployAsync(
             "box",
             $"{Imports}def grow(data, count):\n"
-                + "    for key in range(count): send(instance('box', info().key + str(key)).grow, data, count)"
+                + "    for key in range(count): send(instance('box', info().key + str(key)).grow, data, 3 - count)"
         );
         long limit = await StoredAsync() + 200_000;
         await LimitAsync(limit);

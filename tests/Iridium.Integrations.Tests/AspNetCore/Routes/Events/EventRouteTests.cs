@@ -63,7 +63,8 @@ public sealed class EventRouteTests(SecuredApplication app) : IClassFixture<Secu
         );
 
         Reply first = (await app.SendAsync("GET /events?limit=1", null, token)).Is(200);
-        Reply second = (await app.SendAsync($"GET /events?after={first["next"]}", null, token)).Is(200);
+        // The top-level code fails, so a health event can join the log at any time after the first event.
+        Reply second = (await app.SendAsync($"GET /events?type=a&after={first["next"]}", null, token)).Is(200);
         Assert.Equal("rules/s", $"{first.Json.GetProperty("items")[0].GetProperty("program")}");
         Assert.Equal(made, $"{Assert.Single(second.Json.GetProperty("items").EnumerateArray()).GetProperty("id")}");
         Assert.Equal("[]", (await app.SendAsync("GET /events", null, stranger))["items"]);
