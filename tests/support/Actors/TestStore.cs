@@ -62,6 +62,14 @@ internal sealed class TestStore : IDisposable
         return command.ExecuteNonQuery();
     }
 
+    /// <summary>Drops a database. That waits for a checkpoint of all that other tests have written.</summary>
+    public void DropDatabase(string name)
+    {
+        using DbCommand command = _database.CreateCommand($"DROP DATABASE {name} WITH (FORCE)");
+        command.CommandTimeout = 600;
+        command.ExecuteNonQuery();
+    }
+
     public long Scalar(string sql)
     {
         using DbCommand command = _database.CreateCommand(sql);

@@ -29,7 +29,7 @@ public sealed class StoreSettingsTests : StoreTest
         }
         finally
         {
-            Database.Execute($"DROP DATABASE {Database.Schema} WITH (FORCE)");
+            Database.DropDatabase(Database.Schema);
         }
     }
 
