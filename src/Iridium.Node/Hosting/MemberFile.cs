@@ -72,10 +72,13 @@ internal sealed class MemberFileActor : ReceiveActor
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
+    /// <summary>Follows the events, because <see cref="Cluster.State"/> may not have received the latest one.</summary>
+    private readonly HashSet<UniqueAddress> _up = [];
+
     public MemberFileActor(NodeResources resources)
     {
         _resources = resources;
-        Receive<ClusterEvent.IMemberEvent>(_ => OnChanged());
+        Receive<ClusterEvent.IMemberEvent>(change => OnChanged(change.Member));
     }
 
     protected override void PreStart() =>
@@ -87,15 +90,18 @@ internal sealed class MemberFileActor : ReceiveActor
 
     protected override void PostStop() => _cluster.Unsubscribe(Self);
 
-    private void OnChanged()
+    private void OnChanged(Member changed)
     {
         // A node that is shutting down sees all other members as removed.
         if (_cluster.IsTerminated)
             return;
-        IEnumerable<Member> up = _cluster.State.Members.Where(member => member.Status == MemberStatus.Up);
+        if (changed.Status == MemberStatus.Up)
+            _up.Add(changed.UniqueAddress);
+        else
+            _up.Remove(changed.UniqueAddress);
         try
         {
-            MemberFile.Write(_resources, up.Select(member => member.Address).Except([_cluster.SelfAddress]));
+            MemberFile.Write(_resources, _up.Select(member => member.Address).Except([_cluster.SelfAddress]));
         }
         catch (Exception unwritten) when (unwritten is IOException or UnauthorizedAccessException)
         {
