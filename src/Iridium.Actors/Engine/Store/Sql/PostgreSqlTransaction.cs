@@ -33,7 +33,7 @@ internal sealed class PostgreSqlTransaction(
     /// of them by the tenant alone. PostgreSQL would keep that plan until it next analyzes the table. Transactions are
     /// the wrong unit: a busy node has few large ones, and its tables grow fastest.
     /// </remarks>
-    private const int ReplanInterval = 1024;
+    private const int ReplanInterval = 320;
 
     /// <summary>The slowest transfer of arguments that is not mistaken for silence.</summary>
     private const int MinBytesPerMillisecond = 500;
