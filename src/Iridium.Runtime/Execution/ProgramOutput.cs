@@ -86,7 +86,8 @@ internal sealed class ProgramOutput(OutputGate gate, bool isDurable, long end, l
             if (!isDurable)
                 continue;
             _untaken.Add(chunk);
-            UntakenCharacters += length;
+            // Each chunk is a row, and each change between stdout and stderr begins one.
+            UntakenCharacters += Math.Max(length, 256);
         }
         End += text.Length;
     }

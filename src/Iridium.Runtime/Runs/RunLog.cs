@@ -184,9 +184,12 @@ internal sealed class RunLog(ProgramRuntime runtime)
     }
 
     /// <summary>Notes a send that has not been delivered. It is listed if it was a timer, or has to wait.</summary>
-    public void Send(ScheduledCall message)
+    /// <param name="isEarly">Whether it is among the first sends. Hundreds of thousands can wait behind those.</param>
+    public void Send(ScheduledCall message, bool isEarly = false)
     {
         string? obstacle = _obstacles.GetValueOrDefault(message.Program);
+        if (!isEarly && runtime.Host.Schedule.Outgoing.Count > MaxUntaken && message.Call.Run == 0 && runtime.IsLive)
+            return;
         if (!runtime.IsLive || obstacle is not null)
             _latestListedSend = Math.Max(_latestListedSend, message.Number);
         if (runtime.IsLive && message.Call.Cancels == 0 && (message.Call.Run != 0 || obstacle is not null))
@@ -196,10 +199,10 @@ internal sealed class RunLog(ProgramRuntime runtime)
     /// <summary>Notes that another program takes no sends for now.</summary>
     public void Hold(string target, string reason)
     {
-        foreach (ScheduledCall message in runtime.Host.Schedule.Outgoing.Where(one => one.Program == target))
+        foreach (var message in runtime.Host.Schedule.Outgoing.Take(MaxUntaken).Where(one => one.Program == target))
         {
             _obstacles[target] = Excerpt.Of(reason, MaxMessage);
-            Send(message);
+            Send(message, isEarly: true);
             runtime.Journal.RequireEntry();
         }
     }

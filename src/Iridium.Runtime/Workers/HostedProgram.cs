@@ -410,7 +410,7 @@ internal sealed class HostedProgram
             _snapshots.Snapshot(fuel, commit.Snapshot.Length, now);
         // A replay derives the stored results again, and its first commit has them all.
         else if (commit.Entry is not null)
-            _snapshots.Entry(commit.Entry.Length + commit.Results.Sum(one => (long)one.Result.Size));
+            _snapshots.Entry(commit.Entry.Length + commit.Results.Sum(r => (long)r.Result.Size), commit.Results.Count);
         return _observer.Runs.Take() is [_, ..] runs ? commit with { Runs = runs } : commit;
     }
 

@@ -23,6 +23,15 @@ public sealed class StepCheckTests
     }
 
     [Fact]
+    public void A_commit_cannot_have_any_number_of_rows()
+    {
+        var check = new StepCheck(isDurable: true, sequenceNr: 0, outputEnd: 0, fuel: 0);
+        var commit = new RuntimeCommit(0, null, null, [], []) { SettledHostCalls = new long[1_000_000] };
+
+        Assert.Equal("a commit has too many rows", check.Check(commit));
+    }
+
+    [Fact]
     public void A_run_keeps_only_a_call_that_the_node_may_send_in_its_own_name()
     {
         var call = new Call { Function = "take", Depth = 1 };

@@ -191,16 +191,22 @@ public sealed class WideEventTests : EventTest
             return Task.CompletedTask;
         };
 
-        Task removing =
-            removal == "erasure"
-                ? Client.EraseSubjectAsync("s")
-                : Host.Services.Session.Store!.Events.SweepAsync(DateTimeOffset.UtcNow.AddYears(1));
         // The node's own sweep would help with the last pages.
+        var isOfTest = new AsyncLocal<bool> { Value = true };
         _faults.Before = one =>
-            $"{one.Subject}".Contains("FROM iridium_event e WHERE expires_at")
+            !isOfTest.Value && $"{one.Subject}".Contains("FROM iridium_event e WHERE expires_at")
                 ? FaultyStore.Refuse(one)
                 : Task.CompletedTask;
-        await removing;
+        int passes = 0;
+
+        if (removal == "erasure")
+            await Client.EraseSubjectAsync("s");
+        else
+        {
+            while (await Host.Services.Session.Store!.Events.SweepAsync(DateTimeOffset.UtcNow.AddYears(1)))
+                passes++;
+            Assert.InRange(passes, 3, 5);
+        }
 
         long[] counts = [3840, .. states.Select(state => state.Runs).OrderDescending(), 0];
         Assert.All(counts.Zip(counts.Skip(1)), step => Assert.InRange(step.First - step.Second, 0, RunPage.MaxRuns));

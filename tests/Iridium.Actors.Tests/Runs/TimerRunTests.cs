@@ -2,6 +2,7 @@ using System.Globalization;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Tests.Archives;
 using Iridium.Actors.Tests.Events;
+using Iridium.Palladium;
 using Microsoft.Extensions.Time.Testing;
 using static Iridium.Actors.RunStatus;
 using static Iridium.Tests.TestNode;
@@ -369,6 +370,47 @@ public sealed class TimerRunTests : EventTest
             await Client.GetDeploymentHandle("app").SetStateAsync(DeploymentState.Disabled);
         Released.SetResult();
         await ExpectAsync("take", isDisabled ? Cancelled : Succeeded);
+    }
+
+    [Fact]
+    public async Task Only_the_first_of_many_sends_that_wait_are_runs()
+    {
+        await StartNodeAsync();
+        await DeployAsync("app", "def take(): pass");
+        await Client.GetDeploymentHandle("app").SetStateAsync(DeploymentState.Paused);
+        ProgramHandle shop = await DeployAsync("shop", "def go():\n  for _ in range(600): send(instance('app').take)");
+
+        await shop.Call("go");
+        await Until(() => Database.Count("iridium_run WHERE target IS NOT NULL") >= 500);
+
+        Assert.Equal(500, Database.Count("iridium_run WHERE target IS NOT NULL"));
+    }
+
+    [Theory]
+    [InlineData("take")]
+    [InlineData("instance('app').take")]
+    public async Task A_timer_that_has_fired_counts_toward_the_limit_until_its_call_is_taken(string function)
+    {
+        using var store = new TestStore();
+        await using TestNode node = await StartAsync(store.Location, configure: all => all.Limits.MaxTimers = 100);
+        await node.DeployAsync("app", "def take(): pass");
+        await node.Client.GetDeploymentHandle("app").SetStateAsync(DeploymentState.Paused);
+        ProgramHandle shop = await node.DeployAsync(
+            "shop",
+            $"""
+            import time
+            from iridium import instance, on, send
+            @on("other", per="subject")
+            def other(event): pass
+            def take(): pass
+            def go():
+                for _ in range(3):
+                    for _ in range(50): send({function}, after=0.001)
+                    time.sleep(0.01)
+            """
+        );
+
+        Assert.Contains("max-timers", (await Assert.ThrowsAsync<UncaughtException>(() => shop.Call("go"))).Message);
     }
 
     [Fact]

@@ -28,6 +28,20 @@ public sealed class SnapshotPolicyTests
     }
 
     [Fact]
+    public void A_segment_of_the_largest_program_fits_into_a_transaction()
+    {
+        var policy = new SnapshotPolicy(TimeSpan.Zero, DateTimeOffset.UnixEpoch);
+        policy.Snapshot(fuel: 0, bytes: 64 << 20, DateTimeOffset.UnixEpoch);
+
+        for (int entries = 0; entries < 10_000; entries++)
+            policy.Entry(bytes: 10);
+
+        Assert.True(policy.IsDue(fuel: 0, liveBytes: 64 << 20, DateTimeOffset.UnixEpoch));
+        policy.Snapshot(fuel: 0, bytes: 64 << 20, DateTimeOffset.UnixEpoch);
+        Assert.False(policy.IsDue(fuel: 0, liveBytes: 64 << 20, DateTimeOffset.UnixEpoch));
+    }
+
+    [Fact]
     public void The_interval_delays_a_snapshot_for_fuel_but_not_one_for_a_long_journal()
     {
         var policy = new SnapshotPolicy(TimeSpan.FromDays(1), DateTimeOffset.UnixEpoch);

@@ -188,21 +188,16 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
     }
 
     /// <returns>How many open failures the program had.</returns>
-    public Task<long> DismissAsync(ProgramRecord program) =>
-        database.WriteAsync(program.Id.Tenant, "dismiss", async transaction =>
+    public Task<long> DismissAsync(ProgramRecord program) => DismissInPagesAsync(program.Id.Tenant, async transaction =>
         {
-            if (
-                await CatalogTable.LockAsync(transaction, [program.Instance])
-                is not [{ Record.OpenFailures: > 0 } locked]
-            )
-                return 0;
-            RunRepairs.Dismiss(transaction, locked.Record);
-            return locked.Record.OpenFailures;
+            List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, [program.Instance]);
+            RunRepairs.DismissPage(transaction, locked);
+            return Math.Min(locked.Sum(one => one.Record.OpenFailures), TransactionSize.PageRows);
         });
 
-    /// <inheritdoc cref="RunRepairs.DismissLeftAsync"/>
-    public Task<int> DismissLeftAsync(ProgramId name) =>
-        database.WriteAsync(name.Tenant, "dismiss", transaction => RunRepairs.DismissLeftAsync(transaction, name));
+    /// <returns>How many open failures were left to the name.</returns>
+    public Task<long> DismissLeftAsync(ProgramId name) =>
+        DismissInPagesAsync(name.Tenant, transaction => RunRepairs.DismissLeftAsync(transaction, name));
 
     /// <inheritdoc cref="Redeliveries.RefuseAsync"/>
     public Task<bool> RefuseCallAsync(InboxRow call, Failed refusal) =>
@@ -245,6 +240,14 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
     {
         await Writer.DrainAsync().ConfigureAwait(false);
         await database.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private async Task<long> DismissInPagesAsync(string tenant, Func<SqlTransaction, ValueTask<long>> dismissPage)
+    {
+        long total = 0;
+        for (long page = TransactionSize.PageRows; page == TransactionSize.PageRows; total += page)
+            page = await database.WriteAsync(tenant, "dismiss", dismissPage).ConfigureAwait(false);
+        return total;
     }
 
     /// <summary>A fault is recorded without an activation, which would otherwise add it to its group.</summary>

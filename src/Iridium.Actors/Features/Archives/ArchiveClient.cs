@@ -63,6 +63,7 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
     {
         (var node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         await store.Pauses.RestartWaitsAsync(tenant, node.Clock.Now).ConfigureAwait(false);
+        await store.Notices.WakeStrandedAsync(tenant).ConfigureAwait(false);
         long? resumed = await context
             .Audit.RecordAsync(
                 tenant,

@@ -249,11 +249,6 @@ internal sealed class ImportTable(SqlDatabase database)
             Deletions.RemoveRows(transaction, await CatalogTable.LockAsync(transaction, programs));
             return true;
         }
-        List<string> deployments = await transaction.QueryAsync<string>(
-            $"SELECT name FROM iridium_deployment WHERE tenant = {tenant} LIMIT {PageSize}"
-        );
-        foreach (string name in deployments.Distinct())
-            DeploymentTable.Delete(transaction, tenant, name);
-        return pages.Sum(page => page.Changes) + deployments.Count > 0;
+        return await DeploymentTable.DeletePageAsync(transaction, tenant) || pages.Any(page => page.Changes > 0);
     }
 }

@@ -214,27 +214,18 @@ internal sealed class BatchTable(SqlDatabase database)
             return outcomes;
         List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, changes.Keys);
         locked.RemoveAll(program => HasChanged(program.Record, changes[program.Instance]));
-        // A repair may have come first.
         if (job.Description.Action == JobAction.Dismiss)
-            locked.RemoveAll(program => program.Record.OpenFailures == 0);
-        bool deletes = job.Description.Action == JobAction.Delete;
-        if (deletes && !await TryCancelEventsAsync(transaction, job, locked))
-            locked.Clear();
+            locked = RunRepairs.DismissPage(transaction, locked);
+        if (job.Description.Action == JobAction.Delete)
+        {
+            locked = await Deletions.TakePageAsync(transaction, locked);
+            if (!await TryCancelEventsAsync(transaction, job, locked))
+                locked.Clear();
+            Deletions.DeleteWithChildren(transaction, locked);
+            Deletions.Announce(transaction, locked);
+        }
         HashSet<long> valid = [.. locked.Select(program => program.Instance)];
         outcomes.RemoveAll(decision => decision.Row is not null && !valid.Contains(decision.Program.Instance));
-        switch (job.Description.Action)
-        {
-            case JobAction.Delete:
-                Deletions.DeleteWithChildren(transaction, locked);
-                // A node that is not told in time finds the activations of deleted programs with its next lease.
-                if (locked.Exists(program => program.Record.State.Owner is not null))
-                    Revisions.Advance(transaction, job.Description.Tenant);
-                break;
-            case JobAction.Dismiss:
-                foreach (LockedProgram program in locked)
-                    RunRepairs.Dismiss(transaction, program.Record);
-                break;
-        }
         return outcomes;
     }
 

@@ -217,6 +217,17 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
         return deletion;
     }
 
+    /// <summary>Deletes the deployments that have a tenant's first versions, and returns whether it had any.</summary>
+    public static async ValueTask<bool> DeletePageAsync(SqlTransaction transaction, long tenant)
+    {
+        // Without the order, each version could stand for another deployment that has thousands.
+        SqlText first = $"SELECT name FROM iridium_deployment WHERE tenant = {tenant} ORDER BY name LIMIT 256";
+        List<string> names = await transaction.QueryAsync<string>(first);
+        foreach (string name in names.Distinct())
+            Delete(transaction, tenant, name);
+        return names.Count > 0;
+    }
+
     public static DeploymentRecord Read(SqlRow row) =>
         row.As<DeploymentRecord>() with
         {

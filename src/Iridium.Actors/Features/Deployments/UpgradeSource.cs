@@ -7,9 +7,6 @@ namespace Iridium.Actors.Features.Deployments;
 /// <summary>Finds the version that a program should be upgraded to. It is thread-safe.</summary>
 internal sealed class UpgradeSource(StoreSession session, ProgramCatalog catalog, TenantHosts hosts)
 {
-    /// <summary>Watches beyond this number are not checked against the new version.</summary>
-    private const int MaxWatches = 10_000;
-
     /// <param name="version">The version that the program is on.</param>
     /// <returns>Null if the program is up to date, or has no deployment.</returns>
     public async ValueTask<OfferedVersion?> FindAsync(ProgramId id, string deployment, int version)
@@ -29,7 +26,7 @@ internal sealed class UpgradeSource(StoreSession session, ProgramCatalog catalog
     public async Task<OfferedVersion> OfferAsync(ProgramId id, StoredVersion target)
     {
         ProgramStore store = await session.GetAsync().ConfigureAwait(false);
-        IReadOnlyList<Notice> watches = await store.Notices.ListWatchesAsync(id, MaxWatches).ConfigureAwait(false);
+        IReadOnlyList<Notice> watches = await store.Notices.ListWatchesAsync(id).ConfigureAwait(false);
         var calls = watches.Select(one => new Call
         {
             Function = one.Function,

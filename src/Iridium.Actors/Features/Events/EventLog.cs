@@ -310,7 +310,12 @@ internal sealed class EventLog(SqlDatabase database)
             continue;
         IAsyncEnumerable<Logged> oldest = Paging.ReadAllAsync<Logged>(RemovalPage, ReadAfter, CancellationToken.None);
         await foreach (long[] page in oldest.Select(one => one.Number).Chunk(RemovalPage).ConfigureAwait(false))
-            await RemoveAsync(tenant, page, endedBy: null).ConfigureAwait(false);
+        {
+            for (long[] left = page; left.Length > 0; )
+                left = await database
+                    .DeleteAsync(NodeTask.Housekeeping, write => RemovePageAsync(write, tenant, left, endedBy: null))
+                    .ConfigureAwait(false);
+        }
 
         Task<IReadOnlyList<Logged>> ReadAfter(Logged? last) =>
             database.QueryAsync<Logged>(
@@ -347,16 +352,18 @@ internal sealed class EventLog(SqlDatabase database)
             """;
         IReadOnlyList<Aged> page = await database.QueryAsync<Aged>(NodeTask.Housekeeping, aged).ConfigureAwait(false);
         DateTimeOffset cutoff = HistoryRetention.Cutoff(now, Retention);
+        bool hasMore = page.Count == RemovalPage;
+        // Each tenant gets one transaction, because the sweep's other steps wait. What is left stays due.
         foreach (IGrouping<long, Aged> ofTenant in page.GroupBy(one => one.Tenant))
-        {
-            long[] numbers = [.. ofTenant.Where(one => !(one.EndedAt > cutoff)).Select(one => one.Number)];
-            await RemoveAsync(ofTenant.Key, numbers, cutoff, last => Expire(last, ofTenant.Key, [.. ofTenant], numbers))
+            hasMore |= await database
+                .DeleteAsync(NodeTask.Housekeeping, write => ExpireAsync(write, ofTenant.Key, [.. ofTenant]))
                 .ConfigureAwait(false);
-        }
-        return page.Count == RemovalPage;
+        return hasMore;
 
-        void Expire(SqlTransaction transaction, long tenant, Aged[] events, long[] numbers)
+        async ValueTask<bool> ExpireAsync(SqlTransaction transaction, long tenant, Aged[] events)
         {
+            long[] due = [.. events.Where(one => !(one.EndedAt > cutoff)).Select(one => one.Number)];
+            long[] numbers = [.. due.Except(await RemovePageAsync(transaction, tenant, due, cutoff))];
             // A clock that was ahead must not keep the sweep from an event for good, so it waits a day at most.
             DateTimeOffset tomorrow = now.AddDays(1);
             foreach (Aged recent in events.Where(one => one.EndedAt > cutoff))
@@ -379,6 +386,7 @@ internal sealed class EventLog(SqlDatabase database)
                 WHERE {isInPage}
                 """
             );
+            return numbers.Length < due.Length;
         }
     }
 
@@ -397,26 +405,6 @@ internal sealed class EventLog(SqlDatabase database)
 
     /// <summary>Leaves only the ids of those of some events that are finished.</summary>
     /// <param name="endedBy">An event stays if one of its runs has ended later; null if that does not matter.</param>
-    /// <param name="finish">Adds statements to the last transaction.</param>
-    private async Task RemoveAsync(
-        long tenant,
-        long[] numbers,
-        DateTimeOffset? endedBy,
-        Action<SqlTransaction>? finish = null
-    )
-    {
-        do numbers = await database.DeleteAsync(NodeTask.Housekeeping, StepAsync).ConfigureAwait(false);
-        while (numbers.Length > 0);
-
-        async ValueTask<long[]> StepAsync(SqlTransaction transaction)
-        {
-            long[] rest = await RemovePageAsync(transaction, tenant, numbers, endedBy);
-            if (rest.Length == 0)
-                finish?.Invoke(transaction);
-            return rest;
-        }
-    }
-
     /// <returns>The events that are left for another transaction.</returns>
     private static async ValueTask<long[]> RemovePageAsync(
         SqlTransaction transaction,
@@ -446,7 +434,10 @@ internal sealed class EventLog(SqlDatabase database)
         );
         // The lock keeps an event from being routed again meanwhile.
         TenantTable.Lock(transaction, tenant);
-        Deletions.Delete(transaction, ended);
+        List<LockedProgram> first = await Deletions.TakePageAsync(transaction, ended);
+        Deletions.Delete(transaction, first);
+        if (first.Count < ended.Count)
+            return all;
         numbers = [.. numbers.Except(await SubjectEraser.FindNeededAsync(transaction, tenant, numbers))];
         // An event goes before its runs, or a redelivery would repeat them.
         List<long> finished = await transaction.QueryAsync<long>(

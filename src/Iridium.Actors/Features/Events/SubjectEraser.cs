@@ -115,6 +115,15 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
         await PauseTable.RequireNoTransferAsync(transaction, tenant);
         if (await TryShortenQueueAsync(transaction, id, expected.Targets))
             return (0, true);
+        List<LockedProgram> first = await Deletions.TakePageAsync(transaction, programs, Reason);
+        if (first.Count < programs.Count)
+        {
+            // The others keep their events, which their timers wait for.
+            if (await EventRouter.TryCancelAsync(transaction, first))
+                Deletions.DeleteWithChildren(transaction, first);
+            Deletions.Announce(transaction, first);
+            return (0, true);
+        }
 
         long[] all = [.. await transaction.QueryAsync<long>(page)];
         runs = await FindRunsAsync(transaction, all);
@@ -133,17 +142,16 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
         Deletions.DeleteWithChildren(transaction, programs);
         // A node that has read an event already would otherwise create its instance after the erasure.
         DeletionLog.Add(transaction, tenant, current.Targets);
-        // Nodes find the activations of deleted programs with their next leases.
-        if (programs.Exists(program => program.Record.State.Owner is not null))
-            Revisions.Advance(transaction, tenant);
+        Deletions.Announce(transaction, programs);
         if (hasShortRuns || !expected.IsComplete || current.Instances.Except(expected.Instances).Any())
             return (0, true);
         SqlText calls = $"""
             SELECT key FROM iridium_inbox {Db.Index("iridium_inbox_target")}
-            WHERE tenant = {id} AND target IN ({ListOf(current.Targets)}) AND kind = 'call'
+            WHERE tenant = {id} AND target IN ({ListOf(current.Targets)}) AND kind = 'call' LIMIT {PageSize}
             """;
-        await EventRouter.CancelAsync(transaction, id, calls, Reason);
-        RunTable.DeleteOfNames(transaction, id, current.Names);
+        int withdrawn = (await EventRouter.CancelAsync(transaction, id, calls, Reason)).Count;
+        if (withdrawn == PageSize || await RunTable.DeleteOfNamesAsync(transaction, id, current.Names))
+            return (0, true);
         if ((await FindSendersAsync(transaction, current.Targets)).Except(senders).Any())
             return (0, true);
         // A redelivery of another program's send would otherwise create the instance again, with the erased arguments.

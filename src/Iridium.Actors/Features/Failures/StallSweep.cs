@@ -20,6 +20,9 @@ internal sealed class StallSweep(ProgramStore store)
     /// <summary>A pass costs a lookup for each tenant, so not every sweep makes one.</summary>
     private const long IntervalMilliseconds = 5000;
 
+    /// <summary>A tenant can have thousands of blocked schedules. Each pass looks at some, new ones first.</summary>
+    private const int MaxOfTenant = 16;
+
     private long _nextPass = long.MinValue;
 
     private sealed record Candidate(long TenantId, string Tenant, string Name);
@@ -61,13 +64,19 @@ internal sealed class StallSweep(ProgramStore store)
             WHERE r.tenant = t.id AND r.status = 'queued' AND r.status <> 'succeeded' ORDER BY r.number LIMIT 1
             """;
         SqlText candidates = $"""
-            SELECT t.id AS tenant_id, t.name AS tenant, d.name FROM iridium_tenant t CROSS JOIN iridium_deployment d
+            SELECT t.id AS tenant_id, t.name AS tenant, d.name, d.stall
+            FROM iridium_tenant t CROSS JOIN iridium_deployment d
             WHERE t.name IS NOT NULL AND {IsOld($"({firstOfTenant})", now)}
                 AND d.tenant = t.id AND d.stall IS NULL AND {MayStall(now)} AND {IsWaiting(now)}
-            UNION SELECT t.id, t.name, d.name
+            UNION SELECT t.id, t.name, d.name, d.stall
             FROM iridium_deployment d {Db.Index("iridium_deployment_stall")} CROSS JOIN iridium_tenant t
             WHERE d.stall IS NOT NULL AND t.id = d.tenant AND t.name IS NOT NULL
                 AND (d.stall = 'suspected' OR NOT {IsWaiting(now)})
+            """;
+        candidates = $"""
+            SELECT tenant_id, tenant, name FROM (SELECT c.*, ROW_NUMBER() OVER (PARTITION BY tenant_id
+                ORDER BY COALESCE(stall = 'announced', FALSE), {Db.Random}) AS place FROM ({candidates}) c) ranked
+            WHERE place <= {MaxOfTenant:literal}
             """;
         bool hasChanged = false;
         foreach (

@@ -161,7 +161,7 @@ internal sealed class DeploymentStates(SqlDatabase database)
         List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, page.Distinct());
         if (!await ExistsAsync(transaction, pause))
             return false;
-        programs.ForEach(program => RunRepairs.Dismiss(transaction, program.Record));
+        RunRepairs.DismissPage(transaction, programs);
         return true;
     }
 
@@ -180,6 +180,7 @@ internal sealed class DeploymentStates(SqlDatabase database)
         if (!await ExistsAsync(transaction, pause))
             return false;
         programs.RemoveAll(program => program.Record.State.Status.IsFinal);
+        programs = await Deletions.TakePageAsync(transaction, programs, WasDisabled);
         long[] instances = [.. programs.Select(program => program.Instance)];
         // No later request can have run in these programs, so a send that waits meanwhile is for their successors.
         DeletionLog.Add(transaction, programs, isReplacement: true);
@@ -193,7 +194,8 @@ internal sealed class DeploymentStates(SqlDatabase database)
             """
         );
         programs.ForEach(program => Deletions.EndWatches(transaction, program));
-        RunTable.Close(transaction, pause.Tenant, instances, WasDisabled, now);
+        SqlText runs = RunTable.Of(Db.Hidden(pause.Tenant), instances);
+        RunTable.Close(transaction, pause.Tenant, runs, WasDisabled, $"{now}");
         return true;
     }
 }

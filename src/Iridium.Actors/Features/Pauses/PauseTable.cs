@@ -174,11 +174,9 @@ internal sealed class PauseTable(SqlDatabase database)
             long? id = await TenantTable.LockAsync(transaction, tenant);
             if (id is null || await transaction.ExecuteAsync(DeleteTransfers(id.Value)) == 0)
                 return null;
-            SqlText isResumed = $"p.tenant = {id} AND {CatalogTable.IsVisible}";
             long programs = await transaction.FindAsync<long>(
-                $"SELECT COUNT(*) FROM iridium_program p WHERE {isResumed}"
+                $"SELECT COUNT(*) FROM iridium_program p WHERE p.tenant = {id} AND {CatalogTable.IsVisible}"
             );
-            Notices.Resume(transaction, isResumed);
             Revisions.Advance(transaction, tenant);
             return programs;
         });

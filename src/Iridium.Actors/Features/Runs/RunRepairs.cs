@@ -13,6 +13,8 @@ namespace Iridium.Actors.Features.Runs;
 /// </remarks>
 internal static class RunRepairs
 {
+    private static readonly SqlText Dismissed = $"status = 'dismissed'";
+
     /// <summary>Selects the open failures <c>f</c> of a program.</summary>
     public static SqlText FailedOf(SqlText instance) =>
         $"FROM iridium_run f {Db.Index("iridium_run_failed")} WHERE f.instance = {instance} AND f.status = 'failed'";
@@ -66,14 +68,18 @@ internal static class RunRepairs
     /// <summary>Reads a program's open failures, after a commit has written its runs.</summary>
     /// <remarks>
     /// After a program's end, only a redelivery can repair a run. One that it cannot start is dismissed, and the others
-    /// do not hold a successor.
+    /// do not hold a successor. Beyond a page, they stay failed until someone dismisses them or replaces the program.
     /// </remarks>
     public static SqlQuery<FailureState> ReadAfter(SqlTransaction transaction, PendingCommit pending)
     {
         if (pending.HasEnded)
-            Change(
+            ChangePage(
                 transaction,
-                pending.Instance,
+                Owned.TenantOf(pending.Instance),
+                $"""
+                {FailedOf($"{pending.Instance}")} AND (f.holds_events OR (f.handler IS NULL AND f.call IS NULL))
+                ORDER BY f.holds_events DESC
+                """,
                 $"""
                 holds_events = FALSE,
                 status = CASE WHEN handler IS NULL AND call IS NULL THEN 'dismissed' ELSE status END
@@ -82,24 +88,36 @@ internal static class RunRepairs
         return transaction.Add($"SELECT {Columns} FROM iridium_program p WHERE p.instance = {pending.Instance}", Read);
     }
 
-    /// <summary>Dismisses the open failures of a program that the transaction has locked.</summary>
-    public static void Dismiss(SqlTransaction transaction, ProgramRecord program)
+    /// <summary>Dismisses about a page of the open failures of programs that the transaction has locked.</summary>
+    /// <returns>The programs that had some, and have none left.</returns>
+    public static List<LockedProgram> DismissPage(
+        SqlTransaction transaction,
+        List<LockedProgram> programs,
+        SqlText? changes = null
+    )
     {
-        Change(transaction, program.Instance, $"status = 'dismissed'");
-        Release(transaction, program);
+        List<LockedProgram> done = [];
+        long room = TransactionSize.PageRows;
+        foreach (LockedProgram program in programs.Where(one => room > 0 && one.Record.OpenFailures > 0))
+        {
+            ChangePage(transaction, Db.Hidden(program.Tenant), FailedOf($"{program.Instance}"), changes ?? Dismissed);
+            Release(transaction, program.Record);
+            room -= program.Record.OpenFailures;
+            if (program.Record.OpenFailures <= TransactionSize.PageRows)
+                done.Add(program);
+        }
+        return done;
     }
 
-    /// <summary>Dismisses the open failures that were left to a name, and returns their number.</summary>
-    public static async ValueTask<int> DismissLeftAsync(SqlTransaction transaction, ProgramId name)
+    /// <summary>Dismisses a page of the open failures that were left to a name, and returns their number.</summary>
+    public static async ValueTask<long> DismissLeftAsync(SqlTransaction transaction, ProgramId name)
     {
         // No program's lock can keep a redelivery out.
         long? tenant = await TenantTable.LockAsync(transaction, name.Tenant);
-        return await transaction.ExecuteAsync(
-            $"""
-            UPDATE iridium_run {Db.Index("iridium_run_failed")} SET status = 'dismissed'
-            WHERE instance = {RunTable.OwnerOf(name.Name)} AND status = 'failed' AND +tenant = {tenant}
-            """
-        );
+        SqlText left = $"{FailedOf($"{RunTable.OwnerOf(name.Name)}")} AND +f.tenant = {tenant}";
+        SqlStatement dismissal = ChangePage(transaction, Db.Hidden(tenant ?? 0), left, Dismissed);
+        await transaction.FlushAsync();
+        return dismissal.Changes;
     }
 
     /// <summary>Marks the passivated programs <c>p</c> that match as failing, if they have an open failure.</summary>
@@ -124,11 +142,13 @@ internal static class RunRepairs
         Notices.AnnounceDismissal(transaction, program);
     }
 
-    private static void Change(SqlTransaction transaction, long instance, SqlText assignments) =>
+    /// <summary>Changes the first page of the runs that a query selects, which begins with its <c>FROM</c>.</summary>
+    /// <remarks><see cref="Db.Rows"/> would miss a run that the sweep is giving its group.</remarks>
+    public static SqlStatement ChangePage(SqlTransaction transaction, SqlText tenant, SqlText from, SqlText changes) =>
         transaction.Add(
             $"""
-            UPDATE iridium_run {Db.Index("iridium_run_failed")} SET {assignments}
-            WHERE instance = {instance} AND status = 'failed'
+            UPDATE iridium_run SET {changes} WHERE tenant = {tenant}
+                AND number IN (SELECT number {from} LIMIT {TransactionSize.PageRows:literal} {Db.Lock})
             """
         );
 }

@@ -132,13 +132,19 @@ internal sealed class RunTable(SqlDatabase database)
         );
     }
 
+    /// <summary>Returns whether a commit deletes a page of its program's oldest runs.</summary>
+    public static bool Prunes(ProgramCommit commit) =>
+        commit.Runs.Any(run => run.Key % PruneInterval == 0 && run.Cause.Trigger != "Event");
+
     public static void Write(SqlTransaction transaction, PendingCommit pending, TimeSpan retention)
     {
         (ProgramCommit commit, long instance) = (pending.Commit, pending.Instance);
         if (commit is { Kind: CommitKind.Create, HadFailures: true })
         {
-            SqlText ofName = Of(TenantTable.IdOf(commit.Program.Id.Tenant), [OwnerOf(commit.Program.Id.Name)]);
-            transaction.Add($"UPDATE {ByInstance} SET instance = {instance} WHERE {ofName}");
+            // Those beyond a page stay with the name, where a redelivery and a dismissal find them too.
+            SqlText tenant = TenantTable.IdOf(commit.Program.Id.Tenant);
+            SqlText ofName = $"FROM {ByInstance} WHERE {Of(tenant, [OwnerOf(commit.Program.Id.Name)])}";
+            RunRepairs.ChangePage(transaction, tenant, ofName, $"instance = {instance}");
             RunRepairs.MarkFailing(transaction, $"instance = {instance}");
         }
         foreach (SqlStatement isOpen in RunRepairs.LockRetried(transaction, commit))
@@ -159,9 +165,9 @@ internal sealed class RunTable(SqlDatabase database)
                 transaction.Add(Put(commit.Program, run, retention));
             else
                 transaction.AddIndependent(Put(commit.Program, run, retention));
-            if (run.Key % PruneInterval == 0 && run.Cause.Trigger != "Event")
-                Prune(transaction, instance);
         }
+        if (Prunes(commit))
+            Prune(transaction, instance);
         // A termination or a restore ends calls without running them, and may not even load their program.
         bool mayHaveOpenRuns = commit.Kind != CommitKind.Create || commit.Runs.Any(run => run.EndedAt is null);
         if (!commit.DeletesPendingCalls && !(pending.HasEnded && mayHaveOpenRuns))
@@ -206,11 +212,11 @@ internal sealed class RunTable(SqlDatabase database)
 
     /// <summary>Keeps the repairable runs of a replaced program for the first commit of its successor.</summary>
     /// <remarks>That may never come. Until then, they have a negative instance, which stands for the name.</remarks>
-    public static void LeaveToName(SqlTransaction transaction, LockedProgram program) =>
+    public static void LeaveToName(SqlTransaction transaction, LockedProgram program, SqlText runs) =>
         transaction.Add(
             $"""
             UPDATE {ByInstance} SET instance = {OwnerOf(program.Record.Id.Name)}, holds_events = FALSE
-            WHERE {Of(Db.Hidden(program.Tenant), [program.Instance])}
+            WHERE {runs}
                 AND {Db.Unindexed("status")} IN ('failed', 'queued') AND (handler IS NOT NULL OR call IS NOT NULL)
             """
         );
@@ -234,25 +240,21 @@ internal sealed class RunTable(SqlDatabase database)
         SqlText all = $"""
             tenant = {tenant} AND instance < 0 AND instance IS NOT NULL AND {Db.Unindexed("deployment")} = {deployment}
             """;
-        long[] page =
-        [
-            .. await transaction.QueryAsync<long>(
-                $"SELECT number FROM {ByInstance} WHERE {all} LIMIT {TransactionSize.PageRows}"
-            ),
-        ];
-        SqlText runs = $"{all} AND +number IN {page}";
+        (SqlText runs, bool isFull) = await FindPageAsync(transaction, all);
         Withdraw(transaction, tenant, runs);
         transaction.Add($"DELETE FROM {ByInstance} WHERE {runs} AND +event IS NULL");
         transaction.Add($"UPDATE {ByInstance} SET instance = NULL, {Closed(reason, Db.Now)} WHERE {runs}");
-        return page.Length == TransactionSize.PageRows;
+        return isFull;
     }
 
-    /// <summary>Removes the runs that were left to some names.</summary>
-    public static void DeleteOfNames(SqlTransaction transaction, long tenant, string[] names)
+    /// <summary>Removes a page of the runs that were left to some names, and returns whether it was full.</summary>
+    public static async ValueTask<bool> DeleteOfNamesAsync(SqlTransaction transaction, long tenant, string[] names)
     {
-        SqlText runs = Of(Db.Hidden(tenant), Array.ConvertAll(names, OwnerOf));
+        SqlText all = Of(Db.Hidden(tenant), Array.ConvertAll(names, OwnerOf));
+        (SqlText runs, bool isFull) = await FindPageAsync(transaction, all);
         Withdraw(transaction, tenant, runs);
         transaction.Add($"DELETE FROM {ByInstance} WHERE {runs}");
+        return isFull;
     }
 
     /// <summary>Finishes the runs of deleted programs' events, and keeps them from being purged with those.</summary>
@@ -280,22 +282,31 @@ internal sealed class RunTable(SqlDatabase database)
         return $"UPDATE iridium_run SET instance = NULL WHERE {Db.Rows(page)}";
     }
 
-    /// <summary>Finishes the runs of programs that have been ended without running.</summary>
-    public static void Close(
+    /// <summary>Closes a page of the failed and redelivered runs of a program that is about to go.</summary>
+    /// <remarks>One stays, and so does one that holds its events, so nothing else about the program changes.</remarks>
+    /// <returns>False, without a change, if they all fit into a page.</returns>
+    public static async ValueTask<bool> TryShortenAsync(
         SqlTransaction transaction,
-        long tenant,
-        long[] instances,
+        LockedProgram program,
         string reason,
-        DateTimeOffset now
+        bool isReplacement
     )
     {
-        SqlText runs = Of(Db.Hidden(tenant), instances);
+        SqlText mayGo = $"CASE status WHEN 'failed' THEN NOT holds_events WHEN 'queued' THEN handler IS NULL END";
+        if (await FindPageAsync(transaction, $"{Of(program)} AND {mayGo}", skipped: 1) is not (var runs, true))
+            return false;
+        if (isReplacement)
+            LeaveToName(transaction, program, runs);
+        Close(transaction, program.Tenant, runs, reason, Db.Now);
+        return true;
+    }
+
+    /// <summary>Finishes some runs of programs that have been ended without running.</summary>
+    public static void Close(SqlTransaction transaction, long tenant, SqlText runs, string reason, SqlText now)
+    {
         Withdraw(transaction, tenant, runs);
         transaction.Add(
-            $"""
-            UPDATE {ByInstance} SET {Closed(reason, $"{now}")}
-            WHERE {runs} AND (ended_at IS NULL OR status = 'failed')
-            """
+            $"UPDATE {ByInstance} SET {Closed(reason, now)} WHERE {runs} AND (ended_at IS NULL OR status = 'failed')"
         );
     }
 
@@ -471,8 +482,19 @@ internal sealed class RunTable(SqlDatabase database)
     /// <summary>Returns the negative instance that stands for a name.</summary>
     public static long OwnerOf(string name) => DeletionLog.SubjectOf(name) | long.MinValue;
 
-    private static SqlText Of(SqlText tenant, long[] instances) =>
+    public static SqlText Of(LockedProgram program) => Of(Db.Hidden(program.Tenant), [program.Instance]);
+
+    public static SqlText Of(SqlText tenant, long[] instances) =>
         $"tenant = {tenant} AND instance IN {instances} AND instance IS NOT NULL";
+
+    /// <summary>Narrows a condition to a page of its runs, and returns whether that is full.</summary>
+    private static async ValueTask<(SqlText, bool)> FindPageAsync(SqlTransaction read, SqlText all, int skipped = 0)
+    {
+        List<long> page = await read.QueryAsync<long>(
+            $"SELECT number FROM {ByInstance} WHERE {all} LIMIT {TransactionSize.PageRows} OFFSET {skipped}"
+        );
+        return ($"{all} AND +number IN {page.ToArray()}", page.Count == TransactionSize.PageRows);
+    }
 
     /// <summary>Takes the redelivered calls among some runs out of the inbox.</summary>
     private static void Withdraw(SqlTransaction transaction, long tenant, SqlText runs) =>
@@ -542,12 +564,11 @@ internal sealed class RunTable(SqlDatabase database)
     private static void Prune(SqlTransaction transaction, long instance)
     {
         SqlText calls = $"FROM {ByInstance} WHERE {Owned.By(instance)} AND +event IS NULL";
-        transaction.Add(
-            $"""
-            DELETE {calls} AND ended_at IS NOT NULL AND status <> 'failed'
+        SqlText oldest = $"""
+            {calls} AND ended_at IS NOT NULL AND status <> 'failed'
                 AND +number <= (SELECT number {calls} ORDER BY +number DESC LIMIT 1 OFFSET {MaxPerProgram:literal})
-            """
-        );
+            """;
+        transaction.Add($"DELETE FROM iridium_run WHERE {Db.Rows($"{oldest} LIMIT {MaxPerProgram:literal}")}");
     }
 
     private static SqlText EndSend(ProgramRecord program, ProgramRun run, TimeSpan retention) =>

@@ -30,6 +30,9 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
     /// <summary>Bounds the total text of task descriptions, which a limit on their number does not.</summary>
     private const int MaxTasksText = 1 << 20;
 
+    /// <summary>Bounds the rows of one commit. It is above what a program at all its default limits writes.</summary>
+    private const int MaxRows = 200_000;
+
     /// <summary>Adding a retention or a delay to an earlier time cannot overflow.</summary>
     private static readonly DateTimeOffset MaxTime = new(9000, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
@@ -83,6 +86,9 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
             return "a commit does not follow the previous one";
         if (commit.Snapshot is not null && commit.Entry is null)
             return "a snapshot has no entry";
+        int rows = commit.Runs.Count + commit.Results.Count + commit.Output.Count + commit.AcceptedEvents.Count;
+        if (rows + commit.CallWatches.Count + commit.SettledHostCalls.Count + commit.AnsweredHostCalls.Count > MaxRows)
+            return "a commit has too many rows";
         foreach (OutputChunk chunk in commit.Output)
         {
             if (!Follows(chunk, _outputEnd) || chunk.Text.Length == 0)

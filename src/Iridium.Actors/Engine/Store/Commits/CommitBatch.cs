@@ -78,6 +78,13 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             else
                 transaction.Require((await HoldOriginAsync(same)).Id);
         }
+        // Ends that change more than a page are repeated one at a time, apart from other tenants' commits.
+        foreach (PendingCommit[] ends in ByTenant(commits.Where(commit => commit.ClosesRuns && commits.Count > 1)))
+        {
+            transaction.Subject = ends;
+            SqlText surplus = Deletions.BeyondPage(ends.Select(end => end.Instance));
+            transaction.Require(transaction.Add<long>($"SELECT 1 WHERE ({surplus}) IS NULL"));
+        }
         foreach (PendingCommit commit in commits)
         {
             Guard(commit);

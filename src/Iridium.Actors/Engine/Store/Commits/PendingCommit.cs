@@ -1,5 +1,6 @@
 using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Events;
+using Iridium.Actors.Features.Runs;
 using Iridium.Runtime.Events;
 
 namespace Iridium.Actors.Engine.Store;
@@ -14,6 +15,9 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
 
     /// <summary>About how many entries a small program writes between two snapshots.</summary>
     public const int SegmentRows = 512;
+
+    /// <summary>A larger program writes one more entry for about this much of its heap.</summary>
+    private const int HeapBytesPerEntry = 100;
 
     public PendingCommit(ProgramCommit commit)
         : base(TaskCreationOptions.RunContinuationsAsynchronously)
@@ -69,8 +73,13 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
         + Commit.Failures.Count
         + Commit.CallWatches.Count
         + 2 * (Commit.Runs.Count + Commit.AcceptedEvents.Count + Commit.SettledHostCalls.Count)
-        + Math.Min(Snapshot?.SequenceNr ?? 0, 2 * SegmentRows)
+        + Math.Min(Snapshot?.SequenceNr ?? 0, 2 * SegmentRows + (Commit.State?.MemoryBytes ?? 0) / HeapBytesPerEntry)
+        + (RunTable.Prunes(Commit) ? RunTable.MaxPerProgram : 0)
+        + (Commit is { Kind: CommitKind.Create, HadFailures: true } ? TransactionSize.PageRows : 0)
         + EvictedChunks;
+
+    /// <summary>Whether it changes all open runs and notices of its program, which only the store can count.</summary>
+    public bool ClosesRuns => Commit.DeletesPendingCalls || (HasEnded && !IsPacked && Commit.Kind != CommitKind.Create);
 
     /// <inheritdoc cref="OutputTable.MostEvicted"/>
     public int EvictedChunks { get; init; }

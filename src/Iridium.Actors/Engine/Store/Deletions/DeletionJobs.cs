@@ -82,16 +82,15 @@ internal sealed class DeletionJobs(SqlDatabase database)
     public async Task<int> StepAsync(JobRecord job, int maxPrograms, DateTimeOffset now)
     {
         // Those who wait for the programs must not wait for the job, which has a rate and can take hours.
-        bool isFirstPage = job is { Description.Action: JobAction.DeleteDeployment, Step: 0 };
-        if (isFirstPage && await new Notices(database).AnnounceDeletionAsync(job).ConfigureAwait(false))
-            return 0;
-        int deleted = await database
+        if (job is { Description.Action: JobAction.DeleteDeployment, Step: 0 })
+            await new Notices(database).WakeStrandedAsync(job.Description.Tenant).ConfigureAwait(false);
+        (int deleted, bool hasMore) = await database
             .DeleteAsync(job.Description.Tenant, transaction => DeleteProgramsAsync(transaction, job, maxPrograms))
             .ConfigureAwait(false);
         bool hasData = await _deletions
             .PurgeTenantPageAsync(job.Description.Tenant, job.TenantId)
             .ConfigureAwait(false);
-        if (deleted == maxPrograms || hasData)
+        if (hasMore || hasData)
             return deleted;
         if (
             await database
@@ -185,17 +184,17 @@ internal sealed class DeletionJobs(SqlDatabase database)
         return job;
     }
 
-    private static async ValueTask<int> DeleteProgramsAsync(SqlTransaction transaction, JobRecord job, int limit)
+    private static async ValueTask<(int, bool)> DeleteProgramsAsync(SqlTransaction transaction, JobRecord job, int max)
     {
-        SqlText hidden = $"SELECT instance FROM iridium_program WHERE origin IN ({HiddenOrigins(job)}) LIMIT {limit}";
+        SqlText hidden = $"SELECT instance FROM iridium_program WHERE origin IN ({HiddenOrigins(job)}) LIMIT {max}";
         List<long> page = await transaction.QueryAsync<long>(hidden);
         if (page.Count == 0)
-            return 0;
-        List<LockedProgram> programs = await Deletions.LockAsync(transaction, page);
+            return (0, false);
+        var programs = await Deletions.TakePageAsync(transaction, await Deletions.LockAsync(transaction, page));
         Deletions.Remove(transaction, programs);
         JobTable.Count(transaction, job, new JobCounts(Succeeded: programs.Count));
         transaction.Add($"UPDATE iridium_job SET step = step + 1 WHERE id = {job.Id}");
-        return page.Count;
+        return (programs.Count, page.Count == max || programs.Count < page.Count);
     }
 
     /// <summary>Deletes a page of what remains when the programs are gone.</summary>
@@ -220,14 +219,8 @@ internal sealed class DeletionJobs(SqlDatabase database)
                 .All.Where(table => table.IsDeletedWithTenant)
                 .Select(table => transaction.Add(Db.DeletePage(table.Name, $"tenant = {job.TenantId}", PageSize))),
         ];
-        List<string> deployments = await transaction.QueryAsync<string>(
-            $"SELECT name FROM iridium_deployment WHERE tenant = {job.TenantId} LIMIT {PageSize}"
-        );
-        foreach (string name in deployments.Distinct())
-            DeploymentTable.Delete(transaction, job.TenantId, name);
-        return origins.Count == PageSize
-            || pages.Any(page => page.Changes == PageSize)
-            || deployments.Count == PageSize;
+        bool hadDeployments = await DeploymentTable.DeletePageAsync(transaction, job.TenantId);
+        return hadDeployments || origins.Count == PageSize || pages.Any(page => page.Changes == PageSize);
     }
 
     private static async ValueTask<bool> CompleteAsync(SqlTransaction transaction, JobRecord job, DateTimeOffset now)

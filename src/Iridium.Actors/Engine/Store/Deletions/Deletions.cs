@@ -69,6 +69,8 @@ internal sealed class Deletions(SqlDatabase database)
         async ValueTask<bool> TryDeleteAsync(SqlTransaction transaction)
         {
             programs = await LockAsync(transaction, [program.Instance]);
+            if ((await TakePageAsync(transaction, programs, isReplacement: isReplacement)).Count < programs.Count)
+                return false;
             if (isReplacement)
                 Delete(transaction, programs, isReplacement);
             else if (await EventRouter.TryCancelAsync(transaction, programs))
@@ -129,7 +131,7 @@ internal sealed class Deletions(SqlDatabase database)
             """;
         return database.WriteIfAnyAsync(id.Tenant, "delete", holder, async (transaction, holders) =>
         {
-            List<LockedProgram> locked = await LockAsync(transaction, holders);
+            List<LockedProgram> locked = await TakePageAsync(transaction, await LockAsync(transaction, holders));
             if (locked is not [var program])
                 return true;
             long job = await transaction.FindAsync<long>(
@@ -146,6 +148,40 @@ internal sealed class Deletions(SqlDatabase database)
     {
         DeletionLog.Hold(transaction);
         return CatalogTable.LockAsync(transaction, programs);
+    }
+
+    /// <summary>Returns the first of some locked programs, as many as one transaction can end or delete.</summary>
+    /// <returns>None if it has closed a page of the first one's failed runs instead, which have no limit.</returns>
+    public static async ValueTask<List<LockedProgram>> TakePageAsync(
+        SqlTransaction transaction,
+        List<LockedProgram> programs,
+        string reason = RunTable.InstanceDeleted,
+        bool isReplacement = false
+    )
+    {
+        while (programs is [_, ..] && await transaction.FindAsync<bool>(BeyondPage(programs.Select(p => p.Instance))))
+        {
+            if (programs is [var only])
+                return await RunTable.TryShortenAsync(transaction, only, reason, isReplacement) ? [] : programs;
+            programs = programs[..(programs.Count / 2)];
+        }
+        return programs;
+    }
+
+    /// <summary>Returns a query that has a row if the end of some programs changes more than a page.</summary>
+    public static SqlText BeyondPage(IEnumerable<long> programs)
+    {
+        SqlText each = $"SELECT 1 FROM iridium_program p {Db.ByKey} CROSS JOIN";
+        SqlText where = $"WHERE p.instance {Db.InFew([.. programs])} AND r.tenant = p.tenant";
+        return $"""
+            {each} iridium_run r {Db.Index("iridium_run_instance")} {where}
+                AND r.instance = p.instance AND (r.ended_at IS NULL OR {Db.Unindexed("r.status")} = 'failed')
+            UNION ALL {each} iridium_inbox r {Db.Index("iridium_inbox_target")} {where}
+                AND r.target = p.name AND r.kind IN ('watch', 'result', 'decision', 'permit')
+            UNION ALL {each} iridium_inbox r {Db.Index("iridium_inbox_awaits")} {where}
+                AND r.awaits = p.name AND r.state = 'waiting' AND r.kind IN ('watch', 'result')
+            LIMIT 1 OFFSET {TransactionSize.PageRows:literal}
+            """;
     }
 
     /// <summary>Has a new child without a name deleted, if its parent was deleted during its start.</summary>
@@ -227,7 +263,7 @@ internal sealed class Deletions(SqlDatabase database)
         foreach (LockedProgram program in programs)
             EndWatches(transaction, program);
         if (isReplacement)
-            programs.ForEach(program => RunTable.LeaveToName(transaction, program));
+            programs.ForEach(program => RunTable.LeaveToName(transaction, program, RunTable.Of(program)));
         foreach (long tenant in programs.Select(program => program.Tenant).Distinct())
             RunTable.Detach(transaction, tenant, instances);
 
@@ -261,6 +297,14 @@ internal sealed class Deletions(SqlDatabase database)
         OriginTable.DeleteUnused(transaction, [.. programs.Select(program => program.Origin).Distinct()]);
         foreach (IGrouping<long, LockedProgram> tenant in programs.GroupBy(program => program.Tenant))
             TenantTable.AddUsage(transaction, $"id = {tenant.Key}", programs: -tenant.Count());
+    }
+
+    /// <summary>Has the nodes find the activations of deleted programs with their next leases.</summary>
+    public static void Announce(SqlTransaction transaction, List<LockedProgram> deleted)
+    {
+        IEnumerable<LockedProgram> active = deleted.Where(program => program.Record.State.Owner is not null);
+        foreach (string tenant in active.Select(program => program.Record.Id.Tenant).Distinct())
+            Revisions.Advance(transaction, tenant);
     }
 
     /// <summary>Notifies the program's watchers, and drops the calls that a successor would otherwise get.</summary>
@@ -317,12 +361,9 @@ internal sealed class Deletions(SqlDatabase database)
         );
         if (orphans.Count == 0)
             return false;
-        List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, orphans);
+        var locked = await TakePageAsync(transaction, await CatalogTable.LockAsync(transaction, orphans));
         DeleteWithChildren(transaction, locked);
-        // Nodes find the activations of deleted programs with their next leases.
-        IEnumerable<LockedProgram> active = locked.Where(program => program.Record.State.Owner is not null);
-        foreach (string tenant in active.Select(program => program.Record.Id.Tenant).Distinct())
-            Revisions.Advance(transaction, tenant);
+        Announce(transaction, locked);
         return true;
     }
 }

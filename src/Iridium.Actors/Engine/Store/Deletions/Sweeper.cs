@@ -167,9 +167,11 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
             async (transaction, page) =>
             {
                 List<LockedProgram> programs = await Deletions.LockAsync(transaction, page);
-                Deletions.Delete(transaction, programs.FindAll(program => HasExpired(program.Record)));
-                NoteChanges(programs);
-                return page.Length == PageSize;
+                programs.RemoveAll(program => !HasExpired(program.Record));
+                List<LockedProgram> first = await Deletions.TakePageAsync(transaction, programs);
+                Deletions.Delete(transaction, first);
+                NoteChanges(first);
+                return page.Length == PageSize || first.Count < programs.Count;
             }
         );
 

@@ -65,12 +65,10 @@ internal sealed class ClockCorrection(SqlDatabase database, ILogger logger)
                 OR reserved_until IS NOT NULL OR {now} < (SELECT j.written_at FROM iridium_journal j
                     WHERE j.tenant = p.tenant AND j.instance = p.instance ORDER BY j.sequence DESC LIMIT 1))
             """;
-        foreach (
-            long[] page in (await database.QueryAsync<long>(NodeTask.Housekeeping, query).ConfigureAwait(false)).Chunk(
-                PageSize
-            )
-        )
+        for (long[] page = [long.MinValue]; page is [.., var last]; )
         {
+            SqlText next = $"{query} AND instance > {last} ORDER BY instance LIMIT {PageSize}";
+            page = [.. await database.QueryAsync<long>(NodeTask.Housekeeping, next).ConfigureAwait(false)];
             SqlText programs = $"FROM iridium_program WHERE instance IN {page} AND wake_at > {now} {Db.SkipLocked}";
             SqlText wake =
                 $"UPDATE iridium_program SET wake_at = {now}, reserved_until = NULL WHERE {Db.Rows(programs)}";

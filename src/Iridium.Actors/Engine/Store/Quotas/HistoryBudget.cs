@@ -79,8 +79,10 @@ internal sealed class HistoryBudget(SqlDatabase database, StorageScan scan)
             if (transaction.Size!.HasChangedPage)
                 return true;
         }
-        Deletions.Delete(transaction, programs.FindAll(program => ended.Contains(program.Instance)));
-        return false;
+        programs.RemoveAll(program => !ended.Contains(program.Instance));
+        List<LockedProgram> first = await Deletions.TakePageAsync(transaction, programs);
+        Deletions.Delete(transaction, first);
+        return first.Count < programs.Count;
     }
 
     /// <returns>The first millisecond since 1970 whose history of one kind stays; null if all does.</returns>

@@ -44,8 +44,8 @@ internal sealed class Notices(SqlDatabase database)
     /// <summary>Bounds the memory of a list of watches, each of which can have large arguments.</summary>
     private const int MaxListedBytes = 1 << 20;
 
-    /// <summary>The rows that one transaction wakes when a deletion ends many watched programs.</summary>
-    private const int DeletionPage = 10_000;
+    /// <summary>The watches of a program, and separately those that call it. Its end changes them at once.</summary>
+    public const int MaxWatches = 10_000;
 
     /// <summary>What <see cref="Read"/> needs from a row <c>n</c>.</summary>
     public static readonly SqlText Columns =
@@ -90,19 +90,6 @@ internal sealed class Notices(SqlDatabase database)
     public static SqlStatement AnnounceEnd(SqlTransaction transaction, SqlText tenant, string ended) =>
         transaction.AddIndependent(Wake(tenant, ended));
 
-    /// <summary>Wakes the notices of resumed programs, also those that await one which no longer exists.</summary>
-    /// <param name="isResumed">A condition on a program <c>p</c>.</param>
-    public static void Resume(SqlTransaction transaction, SqlText isResumed) =>
-        transaction.Add(
-            $"""
-            UPDATE iridium_inbox SET {InboxTable.MakeDue}
-            WHERE (tenant, target) IN (SELECT tenant, name FROM iridium_program p WHERE {isResumed})
-                AND kind IS NOT NULL AND (state = 'postponed' OR ({AwaitsProgram} AND NOT EXISTS (
-                    SELECT 1 FROM iridium_program p WHERE p.tenant = iridium_inbox.tenant
-                        AND p.name = iridium_inbox.awaits AND {StoredStatus.IsAlive("p")})))
-            """
-        );
-
     public static void DeleteByTarget(SqlTransaction transaction, SqlText tenant, string target) =>
         transaction.Add(DeletionOf(tenant, target));
 
@@ -124,7 +111,7 @@ internal sealed class Notices(SqlDatabase database)
 
     /// <summary>Adds a watch unless its key exists. It is due at once unless the watched program is alive.</summary>
     /// <param name="caller">The named program that asks for it. If that has been deleted, nothing is added.</param>
-    /// <exception cref="QuotaExceededException">The tenant would store more than it may.</exception>
+    /// <exception cref="QuotaExceededException">The tenant is full, or a program has too many watches.</exception>
     public async Task WatchAsync(Notice watch, long? caller = null, long? maxStoredBytes = null)
     {
         string tenant = watch.Target.Tenant;
@@ -132,6 +119,19 @@ internal sealed class Notices(SqlDatabase database)
         await database
             .Storage.RequireRoomAsync(tenant, bytes, maxStoredBytes, "The watch", StorageNeed.Progress)
             .ConfigureAwait(false);
+        SqlText others = $"WHERE tenant = {TenantTable.IdOf(tenant)} AND kind = 'watch' AND key <> {watch.Key}";
+        SqlText last = $"LIMIT 1 OFFSET {MaxWatches - 1:literal}";
+        SqlText crowded = $"""
+            SELECT COALESCE(
+                (SELECT target FROM iridium_inbox {Db.Index("iridium_inbox_target")} {others}
+                    AND target = {watch.Target.Name} {last}),
+                (SELECT awaits FROM iridium_inbox {Db.Index("iridium_inbox_awaits")} {others}
+                    AND state = 'waiting' AND awaits = {watch.Awaits} {last}), '') AS name
+            """;
+        if (await database.FindAsync<string>(tenant, crowded).ConfigureAwait(false) is [_, ..] name)
+            throw new QuotaExceededException(
+                $"The program '{name}' has {MaxWatches:N0} watches, which is its limit. Divide them among programs."
+            );
         SqlText hasEnded = $"""
             NOT COALESCE((SELECT {StoredStatus.IsAlive("p")} FROM iridium_program p
                 WHERE p.tenant = iridium_tenant.id AND p.name = {watch.Awaits} {Db.Lock}), FALSE)
@@ -153,23 +153,22 @@ internal sealed class Notices(SqlDatabase database)
         database.Storage.Add(tenant, bytes, 0);
     }
 
-    /// <summary>Wakes a page of what waits for the programs that a job will delete.</summary>
-    /// <returns>Whether there may be more.</returns>
-    public async Task<bool> AnnounceDeletionAsync(JobRecord job)
+    /// <summary>Wakes what waits for programs that a job will delete, or that an archive has not brought.</summary>
+    public async Task WakeStrandedAsync(string tenant)
     {
         SqlText page = $"""
-            FROM iridium_inbox n WHERE n.tenant = {job.TenantId} AND {AwaitsProgram} AND EXISTS (
-                SELECT 1 FROM iridium_program p CROSS JOIN iridium_origin o
-                WHERE p.tenant = n.tenant AND p.name = n.awaits
-                    AND o.tenant = p.tenant AND o.id = p.origin AND o.deleted_by = {job.Id})
-            LIMIT {DeletionPage}
+            FROM iridium_inbox n WHERE n.tenant = {TenantTable.IdOf(tenant)}
+                AND {AwaitsProgram} AND (SELECT 1 FROM iridium_program p {Db.ByName} WHERE p.tenant = n.tenant
+                    AND p.name = n.awaits AND {StoredStatus.IsAlive("p")} AND {CatalogTable.IsVisible}) IS NULL
+            LIMIT {TransactionSize.PageRows:literal}
             """;
         SqlText update = $"UPDATE iridium_inbox SET {InboxTable.MakeDue} WHERE {Db.Rows(page)}";
-        return await database.DeleteAsync(job.Description.Tenant, update).ConfigureAwait(false) == DeletionPage;
+        while (await database.DeleteAsync(tenant, update).ConfigureAwait(false) > 0)
+            continue;
     }
 
     /// <summary>Reads the watches that will call a program, as far as their arguments fit into a megabyte.</summary>
-    public Task<IReadOnlyList<Notice>> ListWatchesAsync(ProgramId target, int limit) =>
+    public Task<IReadOnlyList<Notice>> ListWatchesAsync(ProgramId target, int limit = MaxWatches) =>
         database.QueryAsync(
             target.Tenant,
             $"""
