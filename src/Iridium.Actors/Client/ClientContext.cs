@@ -100,11 +100,12 @@ internal sealed class ClientContext(
     /// <inheritdoc cref="Paging.ReadAllAsync"/>
     public IAsyncEnumerable<T> ReadAllAsync<T>(
         Func<ProgramStore, T?, Task<IReadOnlyList<T>>> readAfter,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        int pageSize = Page
     )
         where T : class =>
         Paging.ReadAllAsync<T>(
-            Page,
+            pageSize,
             last => UseStoreAsync(store => readAfter(store, last), cancellationToken),
             cancellationToken
         );

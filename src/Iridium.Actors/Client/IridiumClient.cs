@@ -347,7 +347,8 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         context
             .ReadAllAsync<DeploymentRecord>(
                 (store, last) => store.Deployments.ListAsync(tenant, last?.Name, ClientContext.Page),
-                cancellationToken
+                cancellationToken,
+                pageSize: 1
             )
             .Select(
                 async (record, _, _) => await context.Node.Current!.Catalog.DescribeAsync(record).ConfigureAwait(false)

@@ -27,8 +27,11 @@ internal static class ColumnCodec
             ? new string(MemoryMarshal.Cast<byte, char>(bytes.AsSpan(1)))
             : Encoding.UTF8.GetString(bytes);
 
+    /// <summary>Leaves out the end of a very long list, because hundreds of catalog rows are read at once.</summary>
     public static byte[]? EncodeTasks(ImmutableArray<ProgramTask>? tasks) =>
-        tasks is { } waiting ? JsonSerializer.SerializeToUtf8Bytes(waiting) : null;
+        tasks is not { } waiting ? null
+        : JsonSerializer.SerializeToUtf8Bytes(waiting) is { Length: <= 64 << 10 } json ? json
+        : EncodeTasks(waiting[..(waiting.Length / 2)]);
 
     public static ImmutableArray<ProgramTask>? DecodeTasks(byte[]? bytes) =>
         bytes is null ? null : JsonSerializer.Deserialize<ImmutableArray<ProgramTask>>(bytes);

@@ -6,6 +6,7 @@ namespace Iridium.Actors.Engine.Store;
 internal static class Paging
 {
     /// <summary>Reads pages until one is not full.</summary>
+    /// <param name="pageSize">The fewest rows of a full page, which is 1 for a <see cref="Sql.Db.Page"/>.</param>
     /// <param name="readAfter">Reads the rows that follow a row; for null, the first ones.</param>
     public static async IAsyncEnumerable<T> ReadAllAsync<T>(
         int pageSize,
@@ -20,6 +21,6 @@ internal static class Paging
             page = await readAfter(page?[^1]).WaitAsync(cancellationToken).ConfigureAwait(false);
             foreach (T row in page)
                 yield return row;
-        } while (page.Count == pageSize);
+        } while (page.Count >= pageSize);
     }
 }

@@ -6,14 +6,12 @@ using Iridium.Runtime.Runs;
 
 namespace Iridium.Actors.Features.Archives;
 
-/// <param name="HasData">False if only its id is kept.</param>
-/// <param name="Data">Null if it is too large for a page.</param>
+/// <param name="Data">Null if only its id is kept.</param>
 internal sealed record ExportedEvent(
     long Number,
     EventIdentity Identity,
     string? Webhook,
     DateTimeOffset PublishedAt,
-    bool HasData,
     byte[]? Data
 );
 
@@ -43,31 +41,28 @@ internal sealed record ExportedRun(long Number, PortableRun Run);
 /// <param name="program">The only program whose runs are read; null for all.</param>
 internal sealed class EventExport(SqlDatabase database, string tenant, string? program)
 {
-    /// <summary>With <see cref="InboxTable.MaxSmallBytes"/>, a page has about three megabytes at most.</summary>
-    public const int Page = 200;
+    /// <summary>With <see cref="InboxTable.MaxSmallBytes"/>, a page of the inbox has about three megabytes.</summary>
+    private const int Page = 200;
 
     private SqlText Owner => TenantTable.IdOf(tenant);
 
     private SqlText IsOlder => SqlText.If(Began is not null, $"AND r.started_at <= {Began}");
 
-    public Task<IReadOnlyList<ExportedEvent>> ListEventsAsync(ExportedEvent? after) =>
-        database.QueryAsync(
+    public Task<IReadOnlyList<ExportedEvent>> ListEventsAsync(ExportedEvent? after)
+    {
+        SqlText next = $"FROM iridium_event e WHERE tenant = {Owner} AND number > {after?.Number ?? 0} ORDER BY number";
+        return database.QueryAsync(
             tenant,
-            $"""
-            SELECT number, id_hash, source_hash, content_hash, webhook, published_at, data IS NOT NULL AS has_data,
-                CASE WHEN length(data) <= {InboxTable.MaxSmallBytes} THEN data END AS small
-            FROM iridium_event e WHERE tenant = {Owner} AND number > {after?.Number ?? 0}
-            ORDER BY number LIMIT {Page}
-            """,
+            $"SELECT * FROM iridium_event e WHERE {Db.Page("iridium_event", "e", next)} ORDER BY number",
             row => new ExportedEvent(
                 row.Long("number"),
                 row.As<EventIdentity>(),
                 row.TextOrNull("webhook"),
                 row.Time("published_at"),
-                row.Bool("has_data"),
-                row.BytesOrNull("small")
+                row.BytesOrNull("data")
             )
         );
+    }
 
     /// <returns>Null if the event has been removed meanwhile.</returns>
     public Task<byte[]?> FindDataAsync(long number) =>
@@ -91,21 +86,25 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? p
     public DateTimeOffset? Began { get; init; }
 
     /// <summary>Reads the runs of events, and other open ones. Rows of the inbox stand for queued runs.</summary>
-    public Task<IReadOnlyList<ExportedRun>> ListRunsAsync(ExportedRun? after) =>
-        database.QueryAsync(
-            tenant,
-            $"""
-            SELECT r.*, COALESCE(e.id_hash, 0) AS id_hash, COALESCE(e.source_hash, 0) AS source_hash,
-                COALESCE(e.content_hash, 0) AS content_hash
-            FROM iridium_run r LEFT JOIN iridium_event e ON e.tenant = r.tenant AND e.number = r.event
-            WHERE r.tenant = {Owner} AND r.number > {after?.Number ?? 0}
+    public Task<IReadOnlyList<ExportedRun>> ListRunsAsync(ExportedRun? after)
+    {
+        SqlText runs = $"FROM iridium_run r LEFT JOIN iridium_event e ON e.tenant = r.tenant AND e.number = r.event";
+        SqlText next = $"""
+            {runs} WHERE r.tenant = {Owner} AND r.number > {after?.Number ?? 0}
                 AND (r.status <> 'queued' OR r.call IS NOT NULL)
                 AND (e.number IS NOT NULL OR (r.event IS NULL
                     AND (r.status IN ('failed', 'queued') OR (r.ended_at IS NULL {IsOlder}))
                     AND (+r.instance < 0
                         OR (SELECT {CatalogTable.IsVisible} FROM iridium_program p WHERE p.instance = r.instance))))
                 {SqlText.If(program is not null, $"AND r.program = {program}")}
-            ORDER BY r.number LIMIT {Page}
+            ORDER BY r.number
+            """;
+        return database.QueryAsync(
+            tenant,
+            $"""
+            SELECT r.*, COALESCE(e.id_hash, 0) AS id_hash, COALESCE(e.source_hash, 0) AS source_hash,
+                COALESCE(e.content_hash, 0) AS content_hash
+            {runs} WHERE {Db.Page("iridium_run", "r", next, Page)} ORDER BY r.number
             """,
             row => new ExportedRun(
                 row.Long("number"),
@@ -127,6 +126,7 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? p
                 }
             )
         );
+    }
 
     /// <summary>Reads the events of the inbox, those of each instance in their order.</summary>
     public Task<IReadOnlyList<InboxRow>> ListWaitingAsync(InboxRow? after) =>

@@ -200,7 +200,7 @@ internal sealed class Exporter(
     private async Task WriteDeploymentsAsync()
     {
         var deployments = Paging.ReadAllAsync<DeploymentRecord>(
-            Page,
+            pageSize: 1,
             last => store.Deployments.ListAsync(tenant, last?.Name, Page),
             cancellationToken
         );

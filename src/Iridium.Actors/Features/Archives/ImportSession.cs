@@ -153,6 +153,8 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         DeletionLog.Hold(transaction);
         await LockAsync(transaction);
         WriteVersions(transaction, batch.Versions);
+        if (batch.Versions.Count > 0)
+            await DeploymentTable.LimitHandlersAsync(transaction, TenantId);
         var origins = batch.Origins.ToDictionary(key => key, key => OriginTable.AddAndHold(transaction, key));
         await transaction.FlushAsync();
         List<SqlStatement> rows = batch.Parts.ConvertAll(part =>

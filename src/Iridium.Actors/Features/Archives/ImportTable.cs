@@ -232,14 +232,14 @@ internal sealed class ImportTable(SqlDatabase database)
             return false;
         });
 
-    /// <returns>Whether there were any.</returns>
+    /// <returns>Whether there may be more.</returns>
     private static async ValueTask<bool> RemoveRowsAsync(SqlTransaction transaction, long tenant)
     {
-        string[] tables = ["iridium_inbox", "iridium_run", "iridium_event"];
-        SqlStatement[] pages =
-        [
-            .. tables.Select(table => transaction.Add(Db.DeletePage(table, $"tenant = {tenant}", PageSize))),
-        ];
+        foreach (string table in (string[])["iridium_inbox", "iridium_run", "iridium_event"])
+        {
+            if (await transaction.DeletePageAsync(table, $"tenant = {tenant}"))
+                return true;
+        }
         List<long> programs = await transaction.QueryAsync<long>(
             $"SELECT instance FROM iridium_program WHERE tenant = {tenant} LIMIT {PageSize}"
         );
@@ -249,6 +249,6 @@ internal sealed class ImportTable(SqlDatabase database)
             Deletions.RemoveRows(transaction, await CatalogTable.LockAsync(transaction, programs));
             return true;
         }
-        return await DeploymentTable.DeletePageAsync(transaction, tenant) || pages.Any(page => page.Changes > 0);
+        return await DeploymentTable.DeletePageAsync(transaction, tenant);
     }
 }

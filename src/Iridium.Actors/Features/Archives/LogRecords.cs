@@ -11,7 +11,7 @@ internal sealed class LogRecords(EventExport log, CancellationToken cancellation
         await foreach (ExportedEvent one in ReadAllAsync<ExportedEvent>(log.ListEventsAsync).ConfigureAwait(false))
         {
             long at = ArchiveFormat.TimeOf(one.PublishedAt);
-            if (one.HasData && (one.Data ?? await log.FindDataAsync(one.Number).ConfigureAwait(false)) is { } data)
+            if (one.Data is { } data)
             {
                 yield return new()
                 {
@@ -58,5 +58,5 @@ internal sealed class LogRecords(EventExport log, CancellationToken cancellation
     }
 
     private IAsyncEnumerable<T> ReadAllAsync<T>(Func<T?, Task<IReadOnlyList<T>>> readAfter)
-        where T : class => Paging.ReadAllAsync(EventExport.Page, readAfter, cancellationToken);
+        where T : class => Paging.ReadAllAsync(pageSize: 1, readAfter, cancellationToken);
 }

@@ -34,9 +34,6 @@ internal sealed record BatchSelection(IReadOnlyList<ProgramRecord> Programs, str
 /// </remarks>
 internal sealed class BatchTable(SqlDatabase database)
 {
-    /// <summary>Keeps each transaction short when the outcomes of a large batch are deleted.</summary>
-    private const int MaxPurgedRows = 4096;
-
     /// <summary>Adds a batch, unless its tenant has one with the same idempotency key.</summary>
     /// <param name="key">A hash of the idempotency key; null if there is none.</param>
     /// <param name="fingerprint">A hash of what the batch does.</param>
@@ -165,13 +162,8 @@ internal sealed class BatchTable(SqlDatabase database)
     {
         SqlText erased = $"SELECT id FROM iridium_job WHERE {JobTable.IsOwnedBy(deletion.Owner)} AND is_erased";
         SqlText ofJobs = SqlText.If(deletion.Owner is not null, $"AND job IN ({erased})");
-        return DeletePageAsync(transaction, $"tenant = {deletion.TenantId} {ofJobs}");
+        return transaction.DeletePageAsync("iridium_outcome", $"tenant = {deletion.TenantId} {ofJobs}");
     }
-
-    /// <summary>Deletes a page of the outcomes that meet a condition.</summary>
-    /// <returns>Whether there may be more.</returns>
-    public static async ValueTask<bool> DeletePageAsync(SqlTransaction transaction, SqlText condition) =>
-        await transaction.ExecuteAsync(Db.DeletePage("iridium_outcome", condition, MaxPurgedRows)) == MaxPurgedRows;
 
     private static async ValueTask<JobRecord?> FindAsync(
         SqlTransaction transaction,

@@ -24,12 +24,21 @@ internal sealed record UsedVersion(
 /// <summary>The versions of deployments, and which of them instances use.</summary>
 internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options)
 {
-    private static SqlText Select(string tenant) =>
+    /// <summary>A node keeps all handlers of a tenant in memory, and compares each of them with each event.</summary>
+    public const int MaxHandlerBytes = 4 << 20;
+
+    private static SqlText Latest(SqlText tenant) =>
+        $"""
+            FROM iridium_deployment d WHERE tenant = {tenant} AND version = (
+                SELECT MAX(v.version) FROM iridium_deployment v WHERE v.tenant = d.tenant AND v.name = d.name)
+            """;
+
+    private static SqlText Select(string tenant, SqlText? rows = null) =>
         $"""
             SELECT CAST({tenant} AS TEXT) AS tenant, name, version, template, image, deployed_at, schedules,
                 recipe_problem, {PauseTable.OfVersion} AS pause,
                 {DeploymentStates.Of($"d.tenant", $"d.name")} AS deployment_state
-            FROM iridium_deployment d WHERE tenant = {TenantTable.IdOf(tenant)}
+            FROM iridium_deployment d WHERE {rows ?? (SqlText)$"tenant = {TenantTable.IdOf(tenant)}"}
             """;
 
     public static SqlText SelectVersions(string tenant, string name) =>
@@ -70,6 +79,8 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
             SqlText insert = $"{Insert(tenant, deployment)} WHERE {followsLatest}";
             if (await transaction.ExecuteAsync(insert) == 0)
                 return false;
+            if (deployment.Handlers is [_, ..])
+                await LimitHandlersAsync(transaction, tenant);
             transaction.Add(
                 $"""
                 UPDATE iridium_deployment
@@ -84,6 +95,18 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
             Revisions.Advance(transaction, deployment.Tenant);
             return true;
         });
+
+    /// <summary>Fails a transaction that has added too many handlers. It must hold the tenant's lock.</summary>
+    public static async ValueTask LimitHandlersAsync(SqlTransaction transaction, long tenant)
+    {
+        SqlText bytes = $"SELECT SUM(octet_length(handlers)) {Latest($"{tenant}")}";
+        if (await transaction.FindAsync<long>(bytes) > MaxHandlerBytes)
+            throw new QuotaExceededException(
+                nameof(MaxHandlerBytes),
+                $"The patterns, names and schedules of the tenant's handlers would exceed {MaxHandlerBytes >> 20} MiB, "
+                    + "which is the limit. Remove some handlers, or delete deployments that you no longer need."
+            );
+    }
 
     /// <summary>Returns the statement that adds a version. A condition can follow it.</summary>
     public static SqlText Insert(long tenant, DeploymentRecord version)
@@ -116,16 +139,12 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
         );
 
     /// <summary>Reads one page of latest versions, ordered by name.</summary>
-    public Task<IReadOnlyList<DeploymentRecord>> ListAsync(string tenant, string? after, int limit) =>
-        database.QueryAsync(
-            tenant,
-            $"""
-            {Select(tenant)} AND name > {after ?? ""} AND version = (SELECT MAX(v.version) FROM iridium_deployment v
-                WHERE v.tenant = d.tenant AND v.name = d.name)
-            ORDER BY name LIMIT {limit}
-            """,
-            Read
-        );
+    public Task<IReadOnlyList<DeploymentRecord>> ListAsync(string tenant, string? after, int limit)
+    {
+        SqlText next = $"{Latest(TenantTable.IdOf(tenant))} AND name > {after ?? ""} ORDER BY name";
+        SqlText page = Db.Page("iridium_deployment", "d", next, limit);
+        return database.QueryAsync(tenant, $"{Select(tenant, page)} ORDER BY name", Read);
+    }
 
     /// <summary>Reads all versions, the oldest first.</summary>
     public Task<IReadOnlyList<DeploymentRecord>> ListVersionsAsync(string tenant, string name) =>

@@ -304,8 +304,8 @@ internal sealed class EventLog(SqlDatabase database)
                 """
             )
             .ConfigureAwait(false);
-        SqlText calls = $"{RunTable.OldestOfCalls(tenant)} LIMIT {RemovalPage}";
-        SqlText deletion = $"DELETE FROM iridium_run WHERE {Db.Rows(calls)} AND started_at < {before}";
+        SqlText calls = Db.Page("iridium_run", "iridium_run", RunTable.OldestOfCalls(tenant));
+        SqlText deletion = $"DELETE FROM iridium_run WHERE {calls} AND started_at < {before}";
         while (await database.DeleteAsync(NodeTask.Housekeeping, deletion).ConfigureAwait(false) > 0)
             continue;
         IAsyncEnumerable<Logged> oldest = Paging.ReadAllAsync<Logged>(RemovalPage, ReadAfter, CancellationToken.None);
@@ -345,20 +345,20 @@ internal sealed class EventLog(SqlDatabase database)
     /// <returns>Whether there may be more.</returns>
     public async Task<bool> SweepAsync(DateTimeOffset now)
     {
+        SqlText oldest = $"FROM iridium_event e WHERE expires_at <= {now} ORDER BY expires_at";
         SqlText aged = $"""
             SELECT tenant, number, (SELECT MAX(u.ended_at) FROM iridium_run u {Db.Index("iridium_run_event")}
                 WHERE u.tenant = e.tenant AND u.event = e.number AND e.data IS NOT NULL) AS ended_at
-            FROM iridium_event e WHERE expires_at <= {now} ORDER BY expires_at LIMIT {RemovalPage}
+            FROM iridium_event e WHERE {Db.Page("iridium_event", "e", oldest, RemovalPage)} ORDER BY expires_at
             """;
         IReadOnlyList<Aged> page = await database.QueryAsync<Aged>(NodeTask.Housekeeping, aged).ConfigureAwait(false);
         DateTimeOffset cutoff = HistoryRetention.Cutoff(now, Retention);
-        bool hasMore = page.Count == RemovalPage;
         // Each tenant gets one transaction, because the sweep's other steps wait. What is left stays due.
         foreach (IGrouping<long, Aged> ofTenant in page.GroupBy(one => one.Tenant))
-            hasMore |= await database
+            await database
                 .DeleteAsync(NodeTask.Housekeeping, write => ExpireAsync(write, ofTenant.Key, [.. ofTenant]))
                 .ConfigureAwait(false);
-        return hasMore;
+        return page.Count > 0;
 
         async ValueTask<bool> ExpireAsync(SqlTransaction transaction, long tenant, Aged[] events)
         {
@@ -386,7 +386,7 @@ internal sealed class EventLog(SqlDatabase database)
                 WHERE {isInPage}
                 """
             );
-            return numbers.Length < due.Length;
+            return true;
         }
     }
 

@@ -185,7 +185,8 @@ internal sealed class Redeliveries(SqlDatabase database)
         DateTimeOffset now
     ) => database.WriteAsync<(int, List<ExaminedEvent>)>(scope.Tenant, "job", async transaction =>
         {
-            SqlText next = $"SELECT r.number, r.instance {CallsOf(scope)} ORDER BY +r.number LIMIT {limit}";
+            SqlText first = Db.Page("iridium_run", "r", $"{CallsOf(scope)} ORDER BY +r.number", limit);
+            SqlText next = $"SELECT r.number, r.instance FROM iridium_run r WHERE {first} ORDER BY r.number";
             List<FailedCall> calls = scope.Calls > 0 ? await transaction.QueryAsync<FailedCall>(next) : [];
             // A deletion also locks programs before their tenant.
             Dictionary<long, ProgramRecord> programs = await LockProgramsAsync(transaction, scope, job, limit, calls);

@@ -2,7 +2,7 @@ using Iridium.Actors.Engine.Store.Sql;
 
 namespace Iridium.Actors.Features.Events;
 
-/// <summary>The runs of the first of some events, as far as one transaction can remove them.</summary>
+/// <summary>The runs of the first of some events, as far as one transaction can remove both.</summary>
 /// <param name="Start">The lowest number of a run.</param>
 /// <param name="End">For a single event that has more runs, the first that does not fit; otherwise null.</param>
 internal sealed record RunPage(SqlText Tenant, long[] Events, long Start, long? End)
@@ -29,9 +29,15 @@ internal sealed record RunPage(SqlText Tenant, long[] Events, long Start, long? 
         long start = 0
     )
     {
+        SqlText logged = $"FROM iridium_event WHERE tenant = {tenant} AND number IN {events} ORDER BY number";
+        SqlText data = Db.Paged($"number", StoreTable.BytesOf("iridium_event"), logged);
+        if (await transaction.FindAsync<long?>($"SELECT MIN(number) FROM {data} WHERE NOT fits") is { } later)
+            events = Array.FindAll(events, number => number < later);
         var all = new RunPage(tenant, events, start, End: null);
+        SqlText ordered = $"{all.From} ORDER BY event, number";
+        SqlText runs = Db.Paged($"event, number", StoreTable.BytesOf("iridium_run"), ordered, MaxRuns);
         List<(long Event, long Run)> surplus = await transaction.QueryAsync(
-            $"SELECT event, number {all.From} ORDER BY event, number LIMIT 1 OFFSET {MaxRuns:literal}",
+            $"SELECT event, number FROM {runs} WHERE NOT fits ORDER BY event, number LIMIT 1",
             row => (row.Long("event"), row.Long("number"))
         );
         if (surplus is not [var first])

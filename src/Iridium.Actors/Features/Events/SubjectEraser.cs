@@ -40,10 +40,12 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
         if (_passed is not { Start: > 0, End: null, Events: [long wide] })
             return erased;
         _passed = null;
-        SqlText page = Db.DeletePage("iridium_run", $"tenant = {_tenant} AND event = {wide}", RunPage.MaxRuns);
-        while (await database.DeleteAsync(tenant, page).ConfigureAwait(false) > 0)
+        while (await database.DeleteAsync(tenant, DeleteRunsAsync).ConfigureAwait(false))
             continue;
         return erased;
+
+        ValueTask<bool> DeleteRunsAsync(SqlTransaction transaction) =>
+            transaction.DeletePageAsync("iridium_run", $"tenant = {_tenant} AND event = {wide}");
     }
 
     /// <summary>Waits for the creations that the erasure could not see, because they had not been committed.</summary>
@@ -78,7 +80,8 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
     {
         List<(long Event, long Parent)> plain = await transaction.QueryAsync(
             $"""
-            SELECT r.event, r.program FROM iridium_event e CROSS JOIN iridium_run r {Db.Index("iridium_run_event")}
+            SELECT DISTINCT r.event, r.program
+            FROM iridium_event e CROSS JOIN iridium_run r {Db.Index("iridium_run_event")}
             WHERE e.tenant = {Db.Hidden(tenant)} AND e.number IN {events} AND {Db.Unindexed("e.subject")} IS NOT NULL
                 AND r.tenant = e.tenant AND r.event = e.number
                 AND r.program LIKE '%/{SqlText.Raw(EventNames.OwnKeyPrefix)}%'

@@ -138,7 +138,7 @@ internal sealed class IridiumPendingCalls(IridiumClient client, ClientContext co
 
     private IAsyncEnumerable<StoredPendingCall> ReadAsync(PendingCallQuery query, CancellationToken cancellationToken)
     {
-        return context.ReadAllAsync<StoredPendingCall>(ReadAfter, cancellationToken);
+        return context.ReadAllAsync<StoredPendingCall>(ReadAfter, cancellationToken, pageSize: 1);
 
         Task<IReadOnlyList<StoredPendingCall>> ReadAfter(ProgramStore store, StoredPendingCall? last)
         {

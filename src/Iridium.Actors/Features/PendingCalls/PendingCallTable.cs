@@ -37,12 +37,15 @@ internal sealed class PendingCallTable(SqlDatabase database)
     private static SqlText OfProgram(long instance) =>
         $"c.tenant = {Owned.TenantOf(instance)} AND c.instance = {instance}";
 
+    private static readonly SqlText From = $"""
+        FROM iridium_pending c CROSS JOIN iridium_program p CROSS JOIN iridium_origin o CROSS JOIN iridium_tenant t
+        WHERE p.instance = c.instance AND o.id = p.origin AND o.deleted_by IS NULL AND t.id = c.tenant
+        """;
+
     private static readonly SqlText Select = $"""
         SELECT c.instance, c.number, c.id, c.is_settled, c.kind, c.status, c.function, c.arguments, c.description,
             c.created_at, c.expires_at, c.call_key, c.decided_by, c.decided_at, c.message,
-            t.name AS tenant, p.name AS program, p.status AS program_status, {PauseTable.OfProgram} AS pause
-        FROM iridium_pending c CROSS JOIN iridium_program p CROSS JOIN iridium_origin o CROSS JOIN iridium_tenant t
-        WHERE p.instance = c.instance AND o.id = p.origin AND o.deleted_by IS NULL AND t.id = c.tenant
+            t.name AS tenant, p.name AS program, p.status AS program_status, {PauseTable.OfProgram} AS pause {From}
         """;
 
     /// <summary>Closes the rows of host calls that a program no longer waits for, within its commit.</summary>
@@ -228,15 +231,13 @@ internal sealed class PendingCallTable(SqlDatabase database)
             AND (c.created_at, c.id) > ((SELECT MIN(created_at) FROM iridium_pending
                 WHERE {ofTenant} AND id = {query.After} AND kind <> 'start'), {query.After})
             """;
-        return database.QueryAsync(
-            tenant,
-            $"""
-            {Select} AND {scope} {SqlText.If(query.After is not null, follows)} AND c.expires_at > {now}
+        SqlText next = $"""
+            {From} AND {scope} {SqlText.If(query.After is not null, follows)} AND c.expires_at > {now}
                 AND {PauseTable.OfProgram} IS NULL AND {StoredStatus.IsAlive("p")}
-            ORDER BY c.created_at, c.id LIMIT {limit}
-            """,
-            row => Read(row, now)
-        );
+            ORDER BY c.created_at, c.id
+            """;
+        SqlText page = $"{Select} AND {Db.Page("iridium_pending", "c", next, limit)} ORDER BY c.created_at, c.id";
+        return database.QueryAsync(tenant, page, row => Read(row, now));
     }
 
     /// <summary>Ends a call whose time has passed, unless a decision has come first.</summary>

@@ -61,6 +61,24 @@ public sealed class BoundTests : StoreTest
     }
 
     [Fact]
+    public async Task The_bytes_of_deleted_rows_count()
+    {
+        await Store.OpenAsync();
+        Database.Execute(
+            $"""
+            WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 17)
+            INSERT INTO iridium_journal (tenant, instance, sequence, written_at, checksum, data)
+            SELECT 1, 1, i, {TestStore.Time(Now)}, 0, @bytes FROM n
+            """,
+            new byte[1 << 20]
+        );
+
+        await WriteAsync(write => write.Add($"DELETE FROM iridium_journal WHERE tenant = 1"));
+
+        Assert.Matches("had \\d+ rows and 1782\\d{4} bytes.* DELETE FROM iridium_journal", Report());
+    }
+
+    [Fact]
     public async Task A_commit_of_the_largest_input_result_snapshot_and_image_fits()
     {
         int payload = new IridiumOptions().Limits.MaxPayloadBytes;

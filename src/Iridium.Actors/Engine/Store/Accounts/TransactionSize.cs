@@ -3,8 +3,8 @@ using Iridium.Actors.Engine.Store.Sql;
 namespace Iridium.Actors.Engine.Store;
 
 /// <summary>
-/// Counts the rows that a transaction returns or changes, and the bytes of its arguments and results. Others wait for
-/// as long as it runs, so one that exceeds <see cref="Bound"/> is a bug: its work must be divided into pages.
+/// Counts the rows that a transaction returns or changes, and the bytes that it sends, reads or deletes. Others wait
+/// for as long as it runs, so one that exceeds <see cref="Bound"/> is a bug: its work must be divided into pages.
 /// </summary>
 internal sealed class TransactionSize
 {
@@ -24,17 +24,20 @@ internal sealed class TransactionSize
     private const long MaxValueBytes = Bound / 8;
 
     private long _boundedBytes;
-    private long _changes;
+    private long _changedCost;
+
+    /// <summary>False for the frequent transactions that tenants share, whose deletions must stay cheap.</summary>
+    public bool CountsRemovals { get; init; }
 
     public long Rows { get; private set; }
 
     public long Bytes { get; private set; }
 
     /// <summary>
-    /// Whether it has changed a page of rows. What it has only read does not count, because a repetition would read
-    /// that again, and never end.
+    /// Whether it has changed a page of rows or bytes. What it has only read does not count, because a repetition
+    /// would read that again, and never end.
     /// </summary>
-    public bool HasChangedPage => _changes >= PageRows;
+    public bool HasChangedPage => _changedCost >= Page;
 
     /// <summary>The statement during which it has exceeded the bound; null if it has not.</summary>
     public SqlTemplate? ExceededBy { get; private set; }
@@ -45,9 +48,17 @@ internal sealed class TransactionSize
         _boundedBytes += Math.Min(bytes, MaxValueBytes);
     }
 
+    /// <summary>Adds the values of a deleted row, and returns their size. SQLite overwrites them.</summary>
+    public long AddRemoval(long bytes)
+    {
+        _changedCost += FairQueue.CostOf(rows: 1, bytes);
+        AddValue(bytes);
+        return bytes;
+    }
+
     public void AddChanges(long rows, SqlText statement)
     {
-        _changes += rows;
+        _changedCost += FairQueue.CostOf(rows, bytes: 0);
         AddRows(rows, statement);
     }
 

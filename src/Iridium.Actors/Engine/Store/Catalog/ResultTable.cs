@@ -13,11 +13,6 @@ internal sealed class ResultTable(SqlDatabase database)
     /// <summary>The results that one read returns have at most this size, unless there is only one.</summary>
     public const int MaxReadBytes = 4 << 20;
 
-    /// <summary>
-    /// On SQLite, the sweep and the commits take turns, so a page must have more results than a batch of commits.
-    /// </summary>
-    private const int SweepPage = 4096;
-
     // No encoded string starts with this byte.
     private const byte HashMarker = 0xFE;
 
@@ -50,10 +45,8 @@ internal sealed class ResultTable(SqlDatabase database)
     }
 
     /// <summary>Deletes a page of the results of old events. The inbox keeps those from running again.</summary>
-    public static void DeleteHandledBefore(SqlTransaction transaction, long instance, DateTimeOffset cutoff) =>
-        transaction.Add(
-            Db.DeletePage("iridium_call", $"{Owned.By(instance)} AND handled_at < {cutoff}", TransactionSize.PageRows)
-        );
+    public static ValueTask<bool> DeleteHandledAsync(SqlTransaction transaction, long instance, DateTimeOffset end) =>
+        transaction.DeletePageAsync("iridium_call", $"{Owned.By(instance)} AND handled_at < {end}");
 
     public static void Delete(SqlTransaction transaction, long instance, string key)
     {
@@ -139,28 +132,28 @@ internal sealed class ResultTable(SqlDatabase database)
     /// <returns>Whether there may be more.</returns>
     public async Task<bool> SweepAsync(DateTimeOffset now)
     {
-        int limit = SweepPage * database.Lanes;
-        SqlText expired = $"FROM iridium_call WHERE expires_at <= {now} ORDER BY expires_at";
+        int limit = TransactionSize.PageRows * database.Lanes;
+        SqlText expired = $"expires_at <= {now} ORDER BY expires_at";
         IReadOnlyList<(string? Name, int Results)> tenants = await database
             .QueryAsync(
                 NodeTask.Housekeeping,
                 $"""
                 SELECT (SELECT name FROM iridium_tenant WHERE id = page.tenant) AS name, COUNT(*) AS results
-                FROM (SELECT tenant {expired} LIMIT {limit}) page GROUP BY page.tenant
+                FROM (SELECT tenant FROM iridium_call WHERE {expired} LIMIT {limit}) page GROUP BY page.tenant
                 """,
                 row => (row.TextOrNull("name"), row.Int("results"))
             )
             .ConfigureAwait(false);
-        // The lanes skip each other's rows, and those that a commit is replacing.
-        SqlText delete = $"DELETE FROM iridium_call WHERE {Db.Rows($"{expired} LIMIT {SweepPage} {Db.SkipLocked}")}";
-        int lanes = (tenants.Sum(tenant => tenant.Results) + SweepPage - 1) / SweepPage;
-        int[] deleted = await Task.WhenAll(
-                Enumerable.Range(0, lanes).Select(_ => database.ExecuteAsync(NodeTask.Housekeeping, "sweep", delete))
-            )
-            .ConfigureAwait(false);
+        int lanes = (tenants.Sum(tenant => tenant.Results) + TransactionSize.PageRows - 1) / TransactionSize.PageRows;
+        var pages = Enumerable.Range(0, lanes).Select(_ => database.WriteAsync(NodeTask.Housekeeping, "sweep", Delete));
+        bool[] areFull = await Task.WhenAll(pages).ConfigureAwait(false);
         foreach (string tenant in tenants.Select(tenant => tenant.Name).OfType<string>())
             database.Storage.NoteChange(tenant);
-        return deleted.Contains(SweepPage);
+        return areFull.Contains(true);
+
+        // The lanes skip each other's rows, and those that a commit is replacing.
+        ValueTask<bool> Delete(SqlTransaction write) =>
+            write.DeletePageAsync("iridium_call", $"{expired} {Db.SkipLocked}");
     }
 
     // PostgreSQL limits the size of an index entry.

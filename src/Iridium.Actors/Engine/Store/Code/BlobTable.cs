@@ -51,7 +51,7 @@ internal sealed class BlobTable(SqlDatabase database)
     /// <summary>Far longer than the two transactions of a deploy may take.</summary>
     private static readonly TimeSpan LastHold = TimeSpan.FromMinutes(10);
 
-    private sealed record EndedHold(string Hash, long Tenant);
+    private sealed record EndedHold(string Hash, long Tenant, bool Fits);
 
     /// <summary>
     /// Stores a blob if it is new, and protects it from the sweep for a day or until its owner is deleted.
@@ -344,14 +344,19 @@ internal sealed class BlobTable(SqlDatabase database)
 
     private async Task<bool> SweepAsync(SqlAccount account, SqlText hasEnded)
     {
-        SqlText ended = $"FROM iridium_blob_hold WHERE {hasEnded} LIMIT {PageSize}";
-        var holds = await database.QueryAsync<EndedHold>(account, $"SELECT hash, tenant {ended}").ConfigureAwait(false);
+        // Adding up the pieces would read thousands of rows for each hold, so each counts as a typical one.
+        SqlText bytes = $"""
+            COALESCE((SELECT length(data) FROM iridium_blob WHERE hash = h.hash), {ContentChunker.MaxBytes / 4:literal}
+                * (SELECT MAX(place) FROM iridium_blob_piece WHERE whole = h.hash), 0)
+            """;
+        SqlText page = Db.Paged($"hash, tenant", bytes, $"FROM iridium_blob_hold h WHERE {hasEnded}", PageSize);
+        var holds = await database.QueryAsync<EndedHold>(account, $"SELECT * FROM {page}").ConfigureAwait(false);
         return holds.Count > 0 && await database.DeleteAsync(account, Remove).ConfigureAwait(false);
 
         ValueTask<bool> Remove(SqlTransaction transaction)
         {
             transaction.Lock(AdvisoryLock.Blobs);
-            foreach ((string hash, long tenant) in holds.Distinct())
+            foreach ((string hash, long tenant, _) in holds.Where(hold => hold.Fits).Distinct())
             {
                 transaction.Add(
                     $"DELETE FROM iridium_blob_hold WHERE hash = {hash} AND tenant = {tenant} AND {hasEnded}"
@@ -364,7 +369,7 @@ internal sealed class BlobTable(SqlDatabase database)
                 );
                 BlobPieces.Sweep(transaction, hash);
             }
-            return ValueTask.FromResult(holds.Count == PageSize);
+            return ValueTask.FromResult(holds.Any(hold => !hold.Fits));
         }
     }
 

@@ -213,14 +213,12 @@ internal sealed class DeletionJobs(SqlDatabase database)
         OriginTable.DeleteUnused(transaction, [.. origins]);
         if (job.Description.Action != JobAction.DeleteTenant)
             return origins.Count == PageSize || await PackedInstanceTable.DeletePageAsync(transaction, job);
-        SqlStatement[] pages =
-        [
-            .. StoreTable
-                .All.Where(table => table.IsDeletedWithTenant)
-                .Select(table => transaction.Add(Db.DeletePage(table.Name, $"tenant = {job.TenantId}", PageSize))),
-        ];
-        bool hadDeployments = await DeploymentTable.DeletePageAsync(transaction, job.TenantId);
-        return hadDeployments || origins.Count == PageSize || pages.Any(page => page.Changes == PageSize);
+        foreach (StoreTable table in StoreTable.All.Where(table => table.IsDeletedWithTenant))
+        {
+            if (await transaction.DeletePageAsync(table.Name, $"tenant = {job.TenantId}"))
+                return true;
+        }
+        return await DeploymentTable.DeletePageAsync(transaction, job.TenantId) || origins.Count == PageSize;
     }
 
     private static async ValueTask<bool> CompleteAsync(SqlTransaction transaction, JobRecord job, DateTimeOffset now)

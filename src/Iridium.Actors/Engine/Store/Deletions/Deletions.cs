@@ -28,8 +28,8 @@ internal sealed class Deletions(SqlDatabase database)
     /// <summary>Bounds the programs that one transaction purges, so that it holds its locks briefly.</summary>
     private const int PageSize = 256;
 
-    /// <summary>Bounds the rows deleted per table, because even one program can have a very long history.</summary>
-    private const int MaxPurgedRows = 1024;
+    /// <summary>Each takes a round trip for each table.</summary>
+    private const int MaxPurgedTenants = 32;
 
     private static readonly string[] DataTables =
     [
@@ -332,22 +332,18 @@ internal sealed class Deletions(SqlDatabase database)
             row => (row.Long("tenant"), row.Long("instance"))
         );
         bool hadOrphans = await DeleteOrphansAsync(transaction, page);
-        List<SqlStatement> deletions = [];
-        foreach (IGrouping<long, long> tenant in locked.Rows.GroupBy(one => one.Tenant, one => one.Instance))
+        ILookup<long, long> tenants = locked.Rows.ToLookup(one => one.Tenant, one => one.Instance);
+        bool isFull = false;
+        foreach (IGrouping<long, long> tenant in tenants.Take(MaxPurgedTenants).TakeWhile(_ => !isFull))
         {
             if (await transaction.ExecuteAsync(RunTable.DetachPage(tenant.Key, [.. tenant])) > 0)
                 return true;
             SqlText areOwned = $"tenant = {tenant.Key} AND instance IN {tenant.ToArray()}";
-            deletions.AddRange(
-                DataTables.Select(table => transaction.Add(Db.DeletePage(table, areOwned, MaxPurgedRows)))
-            );
-            await transaction.FlushAsync();
-            if (deletions.Sum(deletion => deletion.Changes) >= MaxPurgedRows)
-                break;
+            foreach (string table in DataTables)
+                isFull = isFull || await transaction.DeletePageAsync(table, areOwned);
         }
         transaction.Add($"DELETE FROM iridium_tombstone WHERE instance IN {page} AND {HasNoData} AND NOT {HasOrphans}");
-        await transaction.FlushAsync();
-        return hadOrphans || page.Length == PageSize || deletions.Sum(deletion => deletion.Changes) >= MaxPurgedRows;
+        return hadOrphans || page.Length == PageSize || isFull || tenants.Count > MaxPurgedTenants;
     }
 
     /// <returns>Whether there were any.</returns>

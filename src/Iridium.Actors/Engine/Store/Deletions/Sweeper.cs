@@ -140,13 +140,12 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
     private Task<bool> DeleteExpiredAsync(StoreTable table, DateTimeOffset now)
     {
         SqlText isDue = $"{SqlText.Raw(table.ExpiresAt!)} <= {now} AND {SqlText.Raw(table.MayExpire)}";
-        // The condition is repeated, because a row can get a later time while the deletion waits for its lock.
-        SqlText deletion = $"{Db.DeletePage(table.Name, isDue, PageSize)} AND {isDue}";
         SqlText any = FirstUpTo(table.Name, table.ExpiresAt!, now, table.MayExpire);
         return store.Database.WriteIfAnyAsync(NodeTask.Housekeeping, "delete", any, async (transaction, _) =>
         {
             transaction.AllowReserve();
-            return await transaction.ExecuteAsync(deletion) == PageSize;
+            // The lock is needed, because a row can get a later time while the deletion runs.
+            return await transaction.DeletePageAsync(table.Name, $"{isDue} {Db.SkipLocked}");
         });
     }
 

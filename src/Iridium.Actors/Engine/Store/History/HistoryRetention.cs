@@ -103,12 +103,13 @@ internal static class HistoryRetention
     public static async ValueTask DropBeforeAsync(SqlTransaction transaction, long instance, DateTimeOffset cutoff)
     {
         SqlText entries = $"FROM iridium_journal WHERE {Owned.By(instance)}";
+        SqlText snapshots = $"FROM iridium_snapshot WHERE {Owned.By(instance)}";
         SqlText isOld = $"{Owned.ByOuter} AND written_at < {cutoff}";
         long start = await transaction.FindAsync<long>(
             $"""
             SELECT (SELECT MIN(sequence) FROM iridium_snapshot WHERE {Owned.ByOuter}
                 AND sequence <= history_end AND (written_at >= {cutoff} OR sequence = history_end
-                    OR sequence >= {EndOfPage(entries, TransactionSize.PageRows)}))
+                    OR sequence >= {EndOfPage(entries, snapshots, TransactionSize.PageRows)}))
             FROM iridium_program WHERE instance = {instance}
                 AND (EXISTS (SELECT 1 FROM iridium_snapshot WHERE {isOld})
                     OR EXISTS (SELECT 1 FROM iridium_journal WHERE {isOld}))
@@ -116,8 +117,8 @@ internal static class HistoryRetention
         );
         if (start == 0)
             return;
-        transaction.Add($"DELETE FROM iridium_journal WHERE {Owned.By(instance)} AND sequence <= {start}");
-        transaction.Add($"DELETE FROM iridium_snapshot WHERE {Owned.By(instance)} AND sequence < {start}");
+        transaction.Add($"DELETE {entries} AND sequence <= {start}");
+        transaction.Add($"DELETE {snapshots} AND sequence < {start}");
         transaction.Add(
             $"""
             UPDATE iridium_snapshot SET pinned_after = CASE WHEN sequence > {start} THEN {start} END
@@ -177,16 +178,21 @@ internal static class HistoryRetention
         );
         if (start == 0)
             return;
-        // Both statements find the same end, because the first changes no entry and keeps that snapshot.
         SqlText end = $"""
             (SELECT COALESCE(MIN(s.sequence), {start}) FROM iridium_snapshot s
-                WHERE {Owned.By(instance)} AND s.sequence >= {EndOfPage(oldEntries, pageRows)})
+                WHERE {Owned.By(instance)} AND s.sequence >= {EndOfPage(oldEntries, oldSnapshots, pageRows)})
             """;
         transaction.Add($"DELETE {oldSnapshots} AND sequence < {end}");
-        transaction.Add($"DELETE {oldEntries} AND sequence <= {end}");
+        SqlText kept = $"COALESCE((SELECT MIN(sequence) {oldSnapshots}), {start})";
+        transaction.Add($"DELETE {oldEntries} AND sequence <= {kept}");
     }
 
-    /// <summary>Returns where the first page of some entries ends. A deletion goes on to the next snapshot.</summary>
-    private static SqlText EndOfPage(SqlText entries, int rows) =>
-        $"(SELECT sequence {entries} ORDER BY sequence LIMIT 1 OFFSET {rows:literal})";
+    /// <summary>Returns where the first page of either kind of row ends. A deletion goes on to a snapshot.</summary>
+    private static SqlText EndOfPage(SqlText entries, SqlText snapshots, int rows)
+    {
+        return $"(SELECT MIN(sequence) FROM ({Of(entries)} UNION ALL {Of(snapshots)}) both_kinds WHERE NOT fits)";
+
+        SqlText Of(SqlText from) =>
+            $"SELECT * FROM {Db.Paged($"sequence", $"length(data)", $"{from} ORDER BY sequence", rows)}";
+    }
 }

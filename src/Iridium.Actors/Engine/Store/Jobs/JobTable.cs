@@ -135,7 +135,8 @@ internal sealed class JobTable(SqlDatabase database)
             List<long> tenants = await transaction.QueryAsync<long>(
                 $"SELECT DISTINCT tenant_id FROM iridium_job WHERE id IN {page} AND {IsBatch}"
             );
-            if (await BatchTable.DeletePageAsync(transaction, $"tenant IN {tenants.ToArray()} AND job IN {page}"))
+            SqlText outcomes = $"tenant IN {tenants.ToArray()} AND job IN {page}";
+            if (await transaction.DeletePageAsync("iridium_outcome", outcomes))
                 return true;
             transaction.Add($"DELETE FROM iridium_job WHERE id IN {page}");
             return page.Length == limit;

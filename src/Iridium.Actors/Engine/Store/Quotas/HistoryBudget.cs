@@ -65,7 +65,8 @@ internal sealed class HistoryBudget(SqlDatabase database, StorageScan scan)
         );
         foreach (LockedProgram program in programs.Where(program => !ended.Contains(program.Instance)))
         {
-            ResultTable.DeleteHandledBefore(transaction, program.Instance, cutoff);
+            if (await ResultTable.DeleteHandledAsync(transaction, program.Instance, cutoff))
+                return true;
             var kept = OutputTable.FindFirstSince(transaction, program.Instance, cutoff);
             await transaction.FlushAsync();
             OutputTable.DeleteUpTo(

@@ -69,7 +69,29 @@ internal static class Db
     /// <param name="from">The query from its <c>FROM</c> on. Unlike an update, it can have a limit.</param>
     public static SqlText Rows(SqlText from) => $"{{rows {from}}}";
 
-    /// <summary>Returns a statement that deletes a limited number of rows.</summary>
+    /// <summary>
+    /// Returns a table with some columns of a query's first rows, and with <c>fits</c>: whether a row is in their first
+    /// page. That ends with the row that reaches the limit of rows or the bytes of a page, so it always has one.
+    /// </summary>
+    /// <param name="bytes">An expression for a row's size. Neither it nor the columns may load a large value.</param>
+    /// <param name="from">The query from its <c>FROM</c> to its order.</param>
+    public static SqlText Paged(SqlText columns, SqlText bytes, SqlText from, int rows = TransactionSize.PageRows) =>
+        $"""
+            (SELECT sizes.*,
+                SUM(bytes) OVER w - bytes < {TransactionSize.Page:literal} AND COUNT(*) OVER w <= {rows:literal} AS fits
+            FROM (SELECT {columns}, {bytes} AS bytes {from} LIMIT {rows + 1:literal}) sizes
+            WINDOW w AS (ROWS UNBOUNDED PRECEDING)) page
+            """;
+
+    /// <summary>Returns the condition that a row of a <see cref="StoreTable"/> is in a query's first page.</summary>
+    /// <param name="alias">The table's name in that query, and in the one that gets the condition.</param>
+    public static SqlText Page(string table, string alias, SqlText from, int rows = TransactionSize.PageRows)
+    {
+        SqlText page = Paged($"{SqlText.Raw(alias)}.{{row_id}}", StoreTable.BytesOf(table, alias), from, rows);
+        return $"{SqlText.Raw(alias)}.{Rows($"FROM {page} WHERE fits")}";
+    }
+
+    /// <summary>Returns a statement that deletes a limited number of rows that cannot be large.</summary>
     /// <param name="condition">It can end with an <c>ORDER BY</c>.</param>
     public static SqlText DeletePage(string table, SqlText condition, int limit)
     {

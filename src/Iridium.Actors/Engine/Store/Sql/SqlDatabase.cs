@@ -359,7 +359,7 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
 
         async ValueTask<T> Count(SqlTransaction transaction)
         {
-            transaction.Size = size = new TransactionSize();
+            transaction.Size = size = new TransactionSize { CountsRemovals = account.Owner is not string[] };
             try
             {
                 return await body(transaction);

@@ -22,6 +22,7 @@ internal sealed partial class SqlDialect
         ("in_few", "IN (SELECT value FROM json_each(@))", "= ANY(CAST((SELECT @) AS BIGINT[]))"),
         ("index", "INDEXED BY @", ""),
         ("by_key", "NOT INDEXED", ""),
+        ("row_id", "rowid AS rowid", "ctid"),
         ("rows", "rowid IN (SELECT rowid @)", "ctid = ANY(ARRAY(SELECT ctid @))"),
         ("unindexed", "+@", "(@ || '')"),
         // PostgreSQL searches an index by the result of a subquery, but not by that of a volatile function.

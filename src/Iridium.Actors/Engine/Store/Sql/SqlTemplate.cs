@@ -38,6 +38,15 @@ internal sealed class SqlTemplate
     /// <summary>Whether it is a query that changes nothing.</summary>
     public bool IsSelect => _isSelect ??= ToString().StartsWith("SELECT", StringComparison.Ordinal);
 
+    /// <summary>The <see cref="StoreTable"/> from which it deletes without returning rows; otherwise empty.</summary>
+    public string DeletesFrom =>
+        field ??=
+            ToString().Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries) is ["DELETE", _, var name, .. var rest]
+            && !rest.Contains("RETURNING")
+            && StoreTable.All.Any(table => table.Name == name)
+                ? name
+                : "";
+
     /// <summary>The statement in PostgreSQL's dialect. It is null until it has been sent.</summary>
     public string? PostgreSql { get; set; }
 

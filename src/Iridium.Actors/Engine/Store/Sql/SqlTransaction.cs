@@ -25,7 +25,10 @@ internal abstract class SqlTransaction
     public virtual bool CanChainWrites => false;
 
     /// <summary>Adds a statement that returns no rows.</summary>
-    public SqlStatement Add(SqlText sql) => Submit(new SqlStatement(sql));
+    public SqlStatement Add(SqlText sql) =>
+        Size is { CountsRemovals: true } size && sql.Template.DeletesFrom is [_, ..] table
+            ? Add($"{sql} RETURNING {StoreTable.BytesOf(table)}", row => size.AddRemoval(row.As<long>()))
+            : Submit(new SqlStatement(sql));
 
     /// <summary>
     /// Adds a statement of which only <see cref="SqlStatement.Count"/> is needed. The database may run it in the
@@ -59,6 +62,15 @@ internal abstract class SqlTransaction
         SqlStatement statement = Add(sql);
         await FlushAsync().ConfigureAwait(false);
         return statement.Changes;
+    }
+
+    /// <summary>Deletes a <see cref="Db.Page"/> of the rows that meet a condition, which can have an order.</summary>
+    /// <returns>Whether there may be more, or the transaction has no room for a page of another table.</returns>
+    public async ValueTask<bool> DeletePageAsync(string table, SqlText condition)
+    {
+        SqlText rows = $"FROM {SqlText.Raw(table)} WHERE";
+        return await ExecuteAsync($"DELETE {rows} {Db.Page(table, table, $"{rows} {condition}")}") > 0
+            && Size!.HasChangedPage;
     }
 
     /// <summary>Runs a query now.</summary>

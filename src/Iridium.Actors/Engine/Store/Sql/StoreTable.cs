@@ -221,6 +221,14 @@ internal sealed partial record StoreTable(string Name, string Size)
     public static SqlText Expand(string expression) =>
         SqlText.Raw($"({Length().Replace(expression, "COALESCE(octet_length(@$1), 0)").Replace("@", "r.")})");
 
+    /// <summary>Returns an expression for the bytes of a row's own values.</summary>
+    public static SqlText BytesOf(string table, string? alias = null)
+    {
+        MatchCollection values = Length().Matches(All.Single(one => one.Name == table).Size);
+        string Term(Match value) => $" + COALESCE(octet_length({alias ?? table}.{value.Groups[1]}), 0)";
+        return SqlText.Raw($"(0{string.Concat(values.Select(Term))})");
+    }
+
     [GeneratedRegex(@"#(\w+)")]
     private static partial Regex Length();
 }

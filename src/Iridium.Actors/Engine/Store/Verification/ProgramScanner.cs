@@ -55,9 +55,6 @@ internal sealed class ProgramScanner(SqlDatabase database, SqlAccount account)
     /// <summary>Bounds the memory of programs that are read together. A larger program is read alone.</summary>
     private const long MaxBatchBytes = 2 << 20;
 
-    /// <summary>Bounds the sizes that are read to decide how many results fit into the next batch.</summary>
-    private const int ResultPage = 2000;
-
     /// <summary>A chunk can have 24 KiB.</summary>
     private const int OutputPage = 256;
 
@@ -164,16 +161,16 @@ internal sealed class ProgramScanner(SqlDatabase database, SqlAccount account)
         return count;
     }
 
-    private static async ValueTask<List<(long, ResultRow)>> ReadResultPageAsync(
+    private static ValueTask<List<(long, ResultRow)>> ReadResultPageAsync(
         SqlTransaction transaction,
         long instance,
         byte[] after
     )
     {
-        SqlText following = $"FROM iridium_call WHERE {Owned.By(instance)} AND key > {after} ORDER BY key";
-        List<long> sizes = await transaction.QueryAsync<long>($"SELECT length(data) {following} LIMIT {ResultPage}");
-        return await transaction.QueryAsync(
-            $"SELECT sequence, {ResultRow.Columns} {following} LIMIT {CountFitting(sizes)}",
+        SqlText next = $"FROM iridium_call r WHERE {Owned.By(instance)} AND key > {after} ORDER BY key";
+        SqlText page = Db.Page("iridium_call", "r", next);
+        return transaction.QueryAsync(
+            $"SELECT sequence, {ResultRow.Columns} FROM iridium_call r WHERE {page} ORDER BY key",
             row => (row.Long("sequence"), ResultRow.Read(row))
         );
     }
