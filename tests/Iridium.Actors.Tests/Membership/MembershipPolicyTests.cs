@@ -263,6 +263,26 @@ public sealed class MembershipPolicyTests
         Assert.Equal("61 s: remove 3", NextVerdicts(late: 3));
     }
 
+    /// <summary>Every fifth reading comes late, and finds all rows new. After a long pause, no time counts.</summary>
+    [Theory]
+    [InlineData(3, 3, "64 s: remove 2")]
+    [InlineData(5, 0, "136 s: remove 2")]
+    public void A_starved_node_does_not_take_its_own_renewals_for_being_on_time(int pause, int elapsed, string expected)
+    {
+        Form(3);
+        Break((1, 2));
+
+        string? verdicts = NextVerdicts(limit: 4);
+        while (verdicts is null && _second < 200)
+        {
+            _second += pause;
+            Read(elapsed);
+            verdicts = NextVerdicts(limit: 4);
+        }
+
+        Assert.Equal(expected, verdicts);
+    }
+
     [Fact]
     public void Flapping_elsewhere_does_not_postpone_the_decision()
     {

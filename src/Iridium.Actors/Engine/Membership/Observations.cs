@@ -101,7 +101,10 @@ internal sealed record Observations
         {
             if (Of(one, other) is not { } before)
                 return new BrokenLink(TimeSpan.Zero, TimeSpan.Zero);
-            bool areOnTime = one.Age <= options.MaxRenewalDelay && other.Age <= options.MaxRenewalDelay;
+            // The observer reads when it renews, so its own row is always new. Only the time between its readings shows
+            // that it is late itself, or may have missed that another was.
+            bool areOnTime =
+                elapsed > TimeSpan.Zero && new[] { elapsed, one.Age, other.Age }.Max() <= options.MaxRenewalDelay;
             return new BrokenLink(before.Duration + elapsed, areOnTime ? before.WhileOnTime + elapsed : TimeSpan.Zero);
         }
     }
