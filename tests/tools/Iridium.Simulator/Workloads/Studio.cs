@@ -153,8 +153,9 @@ internal sealed class Studio(Simulation world, Clients clients, string name) : O
         );
 
     /// <summary>Ends an instance whose requests must wait longer than its cancelled tasks get to clean up.</summary>
+    /// <remarks>That time stops during each request, and is then enough for eight.</remarks>
     private Task CrowdAsync() =>
-        PublishAsync(Form.PerSubject, [.. Enumerable.Repeat<Chore[]>([Chore.Limited], 8), [Chore.End]]);
+        PublishAsync(Form.PerSubject, [.. Enumerable.Repeat<Chore[]>([Chore.Limited], 12), [Chore.End]]);
 
     private async Task PublishAsync(Form form, Chore[][] events)
     {
@@ -276,6 +277,9 @@ internal sealed class Studio(Simulation world, Clients clients, string name) : O
             ) - Random.Next(8);
         if (entry < 1)
             return;
+        // A handler that sleeps at that entry has then ended, and must not come back.
+        if (Random.Chance(0.3))
+            await World.DelayAsync(7, 9);
         await TryAsync($"restores {program} to entry {entry}", node =>
             HandleOf(node, program).RestoreAsync(RestorePoint.AtEntry(entry))
         );
