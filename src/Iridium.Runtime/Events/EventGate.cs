@@ -175,15 +175,18 @@ internal sealed class EventGate(
             : DateTimeOffset.FromUnixTimeMilliseconds(_state.KeptUntil);
     }
 
-    /// <summary>Returns whether a serial handler has yet to return or to reach its first wait.</summary>
+    /// <summary>Returns whether a serial handler has yet to return or to reach its next wait.</summary>
     /// <remarks>
     /// A timer's call that joined the queue meanwhile would pass the backlog, and would run even if the handler failed.
     /// An <c>await</c> that ready tasks complete is no such wait, because those run before any queued call.
     /// </remarks>
-    public bool IsStartingSerial(RuntimeMachine machine)
+    /// <param name="isWaiting">Whether the running code sleeps, or awaits an approval or a callback.</param>
+    public bool IsInSerialTurn(RuntimeMachine machine, bool isWaiting)
     {
         if (_isOwn || !inbox.SerialCalls.Any())
             return false;
+        if (machine.IsRunning && !isWaiting && inbox.RunningCall(machine) is { Event.IsSerial: true })
+            return true;
         bool isWorking = UnsettledAt > 0 && (machine.IsRunning || machine.Loop.IsBusy);
         if (isWorking && inbox.SerialCalls.Any(call => call.Event.PublishedAt == UnsettledAt))
             return true;

@@ -290,7 +290,7 @@ internal sealed class ProgramRuntime
     private bool WaitsForHandler(ScheduledCall timer)
     {
         if (timer.Program is "")
-            return Host.Events.IsStartingSerial(Current);
+            return Host.Events.IsInSerialTurn(Current, Host.IsWaiting);
         long publishedAt = UnsettledEventAt;
         if (publishedAt <= 0 || Host.Ending.HasBegun || timer.Due <= Journal.Clock.EndOfMillisecond(publishedAt))
             return false;

@@ -272,11 +272,10 @@ internal sealed class RunLog(ProgramRuntime runtime)
     }
 
     private static bool CanBeRedelivered(Call call) =>
-        call is { Event: null, CallMode: CallMode.OneWay, Arguments.IsEmpty: false };
+        call is { Function: not "", Event: null, CallMode: not CallMode.Call, Arguments.IsEmpty: false };
 
     /// <summary>Returns whether a program or a client has sent a call, and does not wait for its result.</summary>
-    private static bool IsSend(Call call) =>
-        call is { Sender: not 0, Function: not "", Event: null, CallMode: not CallMode.Call, Arguments.IsEmpty: false };
+    private static bool IsSend(Call call) => call.Sender != 0 && CanBeRedelivered(call);
 
     private void Put(ProgramRun run) => _changed[run.Key] = run;
 

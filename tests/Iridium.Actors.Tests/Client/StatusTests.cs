@@ -71,6 +71,8 @@ public sealed class StatusTests : IDisposable
         await TestNode.Until(order, described => described is { Status: ProgramStatus.Failed, OpenFailures: 1 });
         await order.TerminateAsync();
         Assert.True((await order.DescribeAsync()).HasEnded);
+        // A redelivery could still start the send anew.
+        Assert.Equal(1, await order.DismissFailuresAsync());
         await Assert.ThrowsAsync<ProgramRejectedException>(() => order.DismissFailuresAsync());
     }
 

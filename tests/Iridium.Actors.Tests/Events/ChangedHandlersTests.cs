@@ -1,4 +1,6 @@
+using System.Text;
 using Iridium.Actors.Features.Events;
+using Iridium.Actors.Features.Runs;
 using Iridium.Runtime.Events;
 using Microsoft.Extensions.Time.Testing;
 using static Iridium.Tests.TestNode;
@@ -55,6 +57,58 @@ public sealed class ChangedHandlersTests : EventTest
 
         await NotesAsync("p 1");
         Assert.Equal(0, Database.Count("iridium_run WHERE handler = 's'"));
+    }
+
+    [Fact]
+    public async Task A_handler_does_not_run_in_both_forms_if_a_plain_one_has_the_first_turn()
+    {
+        await PublishBehindFailureAsync($"{Sync}\n{HandlerOf("p", "")}{HandlerOf("s", Serial)}");
+        const string Rejected = "from iridium import upgrading\nassert not upgrading()\n";
+        await ForceAsync($"{Rejected}{Sync}\n{HandlerOf("p", "")}{HandlerOf("s2", "")}");
+        await ResumeAsync();
+        await NotesInAnyOrderAsync("p 1", "s2 1");
+
+        await Client.GetProgram("app", "a").DismissFailuresAsync();
+
+        await Until(() => Runs("queued") + Runs("running") + Runs("waiting") == 0);
+        Assert.Equal(1, Database.Count("iridium_run WHERE handler = 's' AND status = 'skipped'"));
+    }
+
+    [Theory, InlineData("a"), InlineData("a1")]
+    public async Task A_repair_stays_with_its_handler_when_another_is_renamed_too(string repaired)
+    {
+        await StartNodeAsync();
+        await ForceAsync("@on('go')\ndef a(event): 1 / 0\n" + HandlerOf("b", ""));
+        await PublishAsync("go", 1, "a");
+        await NotesAsync("b 1");
+        await Until(() => (Runs("failed"), Runs("succeeded")) == (1, 1));
+        await PauseAsync();
+        await ForceAsync(HandlerOf(repaired, "") + HandlerOf("b", ""));
+        await StartAnewAsync();
+        await RunsAsync(RunStatus.Queued, 1);
+
+        await ForceAsync(HandlerOf("a2", "") + HandlerOf("b2", ""));
+        await ResumeAsync();
+
+        await NotesAsync("a2 1");
+    }
+
+    [Fact]
+    public async Task A_handler_that_has_had_an_event_before_an_export_is_not_new_after_a_deploy()
+    {
+        string both = HandlerOf("a", "") + HandlerOf("b", "");
+        await PublishAndDelayAsync(both, delayed: "a");
+        Database.Execute("DELETE FROM iridium_inbox WHERE function = 'a'");
+        Database.Execute(
+            "UPDATE iridium_run SET status = 'skipped', ended_at = started_at, outcome = @bytes WHERE handler = 'a'",
+            Encoding.UTF8.GetBytes(RunTable.HandledBefore)
+        );
+
+        await ForceAsync($"{Sync}\n{both}");
+        await ResumeAsync();
+
+        await NotesAsync("b 1");
+        Assert.Equal(1, Database.Count("iridium_run WHERE handler = 'a'"));
     }
 
     [Fact]

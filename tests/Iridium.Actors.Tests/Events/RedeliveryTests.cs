@@ -12,6 +12,9 @@ public sealed class RedeliveryTests : EventTest
 {
     private const string PerSubject = ", per='subject'";
 
+    /// <summary>Leaves a failure that no redelivery closes.</summary>
+    private const string Broken = "async def divide(): 1 / 0\nasync def broken(): asyncio.create_task(divide())\n";
+
     private static readonly RedeliveryOptions All = new() { Since = DateTimeOffset.UnixEpoch };
 
     private DeploymentHandle App => Client.GetDeploymentHandle("app");
@@ -76,7 +79,6 @@ public sealed class RedeliveryTests : EventTest
     [Fact]
     public async Task A_serial_run_starts_anew_although_another_failure_of_its_instance_stays_open()
     {
-        const string Broken = "def broken(): 1 / 0\n";
         await DeployAsync("app", Broken + Handler("copy", PerSubject + ", serial=True", "1 / 0"));
         await Client.GetProgram("app", "a").SendAsync("broken", []);
         await RunsAsync(RunStatus.Failed, 1);
@@ -95,7 +97,6 @@ public sealed class RedeliveryTests : EventTest
     [Theory, InlineData(false), InlineData(true)]
     public async Task A_serial_run_that_starts_anew_follows_a_missed_event_beside_another_failure(bool isQueued)
     {
-        const string Broken = "def broken(): 1 / 0\n";
         await PublishAllAsync("1");
         await DeployAsync("app", Broken + Handler("copy", PerSubject + ", serial=True", "1 / 0"));
         await Client.GetProgram("app", "a").SendAsync("broken", []);
@@ -149,6 +150,35 @@ public sealed class RedeliveryTests : EventTest
         await NotesAsync("other", "1");
         await RunsAsync(RunStatus.Succeeded, 5);
         Assert.Equal(1, (await Client.GetProgram("app", "a").DescribeAsync()).OpenFailures);
+    }
+
+    [Fact]
+    public async Task A_discarded_repetition_does_not_make_an_event_a_missed_one()
+    {
+        await DeployAsync("app", Handler("copy", PerSubject));
+        await PublishAllAsync("1");
+        await RunsAsync(RunStatus.Succeeded, 1);
+        await App.SetStateAsync(DeploymentState.Paused);
+        await RedeliverAsync(new() { Event = (await Client.ListEventsAsync().FirstAsync()).Id, Again = true });
+
+        await Client.DiscardEventsAsync(new EventQuery { Deployment = "app" });
+
+        await RunsAsync(RunStatus.Cancelled, 1);
+        Assert.Equal(0, await RedeliverAsync(All));
+    }
+
+    [Fact]
+    public async Task A_failed_send_of_a_client_starts_anew()
+    {
+        ProgramHandle app = await DeployAsync("app", "def take(text): 1 / 0");
+        await app.SendAsync("take", ["x"]);
+        await RunsAsync(RunStatus.Failed, 1);
+        await DeployAsync("app", "def take(text): note(text)");
+
+        Assert.Equal(1, await RedeliverAsync(All with { Again = true }));
+
+        await NotesAsync("x");
+        await RunsAsync(RunStatus.Succeeded, 1);
     }
 
     [Fact]
@@ -340,10 +370,9 @@ public sealed class RedeliveryTests : EventTest
         const string Parent = "from iridium import start\nimport child\ndef go(): start(child, name='kid').arm()";
         await (await Host.DeployAsync("app", Parent, modules: ("child", Child))).Call("go");
         await RunsAsync(RunStatus.Failed, 1);
-        ProgramHandle child = Client.GetProgram(
-            (await Client.ListRunsAsync(new() { Status = RunStatus.Failed }).SingleAsync()).Program
-        );
-        await child.TerminateAsync();
+        RunDescription failed = await Client.ListRunsAsync(new() { Status = RunStatus.Failed }).SingleAsync();
+        Assert.Equal("app", failed.Deployment);
+        await Client.GetProgram(failed.Program).TerminateAsync();
 
         Assert.Equal(1, await RedeliverAsync(All with { Again = true }));
 
@@ -389,7 +418,7 @@ public sealed class RedeliveryTests : EventTest
         Assert.Equal(1, await RedeliverAsync(All with { Again = true }));
 
         await Until(() => Database.Count("iridium_inbox WHERE kind = 'call' AND reason IS NULL") == 0);
-        Assert.Empty(await FailedSendsAsync());
+        Assert.Contains("disabled", (await Client.ListRunsAsync(new()).FirstAsync()).Reason);
         await Client.GetDeploymentHandle("other").SetStateAsync(DeploymentState.Active);
         await NotesAsync("x");
     }

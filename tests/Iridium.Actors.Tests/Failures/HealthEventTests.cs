@@ -14,6 +14,8 @@ public sealed class HealthEventTests : EventTest
         def first(): raise KeyError("private")
         def second(): raise ValueError()
         def ping(): pass
+        async def later(): second()
+        async def detach(): asyncio.create_task(later())
 
         """;
 
@@ -39,7 +41,8 @@ public sealed class HealthEventTests : EventTest
 
         ProgramHandle a = await FailAsync("a", "first");
         ProgramHandle b = await FailAsync("b", "first");
-        ProgramHandle c = await FailAsync("c", "second");
+        // No redelivery can start a task anew, so the end of its program closes its failure.
+        ProgramHandle c = await FailAsync("c", "detach");
         await a.DismissFailuresAsync();
         await c.TerminateAsync();
         Assert.Equal("failing failing", await SweepAsync());

@@ -139,7 +139,7 @@ public sealed class DeploymentStateTests : EventTest
     }
 
     [Fact]
-    public async Task Disabling_dismisses_the_failures_of_all_forms_of_handler_which_ends_their_alert()
+    public async Task Disabling_ends_the_alert_for_failed_handlers_and_a_redelivery_catches_up_on_them()
     {
         await DeployAsync("app", $"{Sync}\n@on('sync')\ndef plain(event): 1 // 0");
         await PublishAsync("sync", "bad", "a");
@@ -148,8 +148,12 @@ public sealed class DeploymentStateTests : EventTest
 
         await App.SetStateAsync(DeploymentState.Disabled);
 
-        Assert.Equal(2, await Client.ListRunsAsync(new() { Status = RunStatus.Dismissed }).CountAsync());
+        Assert.Equal(2, await Client.ListRunsAsync(new() { Status = RunStatus.Cancelled }).CountAsync());
         await Until(async () => await Client.ListEventsAsync(new() { Type = EventNames.Recovered }).AnyAsync());
+        await App.SetStateAsync(DeploymentState.Active);
+        Assert.Equal(0, (await App.PreviewRedeliveryAsync(new() { Subject = "a" })).Count);
+        await StartAnewAsync();
+        await RunsAsync(RunStatus.Retried, 2);
     }
 
     [Theory]

@@ -130,8 +130,28 @@ public sealed class RunLifetimeTests : EventTest
         Assert.Equal(2, Database.Count("iridium_run WHERE status = 'dismissed'"));
     }
 
+    [Theory, InlineData("bad", RunStatus.Failed, 0), InlineData("slow", RunStatus.Waiting, 1)]
+    public async Task An_archive_has_the_run_of_an_event_that_starts_during_the_export(
+        string data,
+        RunStatus status,
+        int copies
+    )
+    {
+        FaultyStore faults = await RestartWithFaultsAsync();
+        await DeployAsync("app", Sync);
+        faults.Before = operation => operation.Commit is null ? Task.CompletedTask : Released.Task;
+        faults.After = operation =>
+            operation.Name == "ListWaitingAsync" && Released.TrySetResult() ? RunsAsync(status, 1) : Task.CompletedTask;
+        await PublishAsync("sync", data, "a");
+
+        await Client.ForTenant("copy").ImportAsync(await Client.ExportAsync(new ExportOptions()));
+
+        Assert.Equal(status, (await Client.ForTenant("copy").ListRunsAsync(new()).SingleAsync()).Status);
+        Assert.Equal(copies, Database.Count("iridium_inbox WHERE kind = 'event'"));
+    }
+
     [Fact]
-    public async Task Disabling_dismisses_a_failure_that_has_outlived_its_instance()
+    public async Task Disabling_cancels_a_failure_that_has_outlived_its_instance()
     {
         await StartNodeAsync();
         await DeployAsync("app", Closing);
@@ -143,7 +163,7 @@ public sealed class RunLifetimeTests : EventTest
 
         await Client.GetDeploymentHandle("app").SetStateAsync(DeploymentState.Disabled);
 
-        Assert.Equal(1, await Client.ListRunsAsync(new() { Status = RunStatus.Dismissed }).CountAsync());
+        Assert.Equal(1, await Client.ListRunsAsync(new() { Status = RunStatus.Cancelled }).CountAsync());
         await Until(async () => await Client.ListEventsAsync(new() { Type = EventNames.Recovered }).AnyAsync());
     }
 

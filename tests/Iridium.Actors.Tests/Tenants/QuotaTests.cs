@@ -242,6 +242,26 @@ public sealed class QuotaTests : EventTest
         Assert.Equal(20, Runs("succeeded"));
     }
 
+    [Fact]
+    public async Task The_runs_of_an_ended_program_outlive_its_journal()
+    {
+        await StartNodeAsync();
+        await DeployAsync("app", "import os\ndef go(): print(os.urandom(2000).hex())");
+        await Client.GetProgram("app", "ended").Call("go");
+        await Client.GetProgram("app", "ended").TerminateAsync();
+        await StartNodeAsync();
+        for (int count = 0; count < 20; count++)
+            await Client.GetProgram("app").Call("go");
+        await Host.Tenants.SetLimitsAsync(Client.Tenant, new TenantLimits { MaxHistoryBytes = 50_000 });
+
+        await Host.Services.Session.Store!.Database.Storage[Client.Tenant].MaintainAsync();
+
+        Assert.Equal(0, Database.Count("iridium_program WHERE name = 'app/ended'"));
+        Assert.Single(await Client.ListRunsAsync(new() { Program = "app/ended" }).ToArrayAsync());
+        await Client.GetProgram("app", "ended").Call("go");
+        Assert.Empty((await Host.Cluster.VerifyStoreAsync()).Findings);
+    }
+
     private Task LimitAsync(long? bytes) =>
         Tenant.SetLimitsAsync(new TenantLimits { MaxStoredBytes = bytes, MaxHistoryBytes = 1 << 30 });
 

@@ -667,6 +667,13 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
         Assert.Matches("Start anew.* no longer has its handler", timeline);
         Assert.DoesNotContain("Retry", timeline);
         Assert.DoesNotContain("Retry all", await http.GetStringAsync("automation?name=ledger"));
+
+        string removed = Source.Replace("book", "pay").Replace("created", "paid");
+        await client.DeployAsync("ledger", new ProgramSource(removed, "ledger.py"));
+
+        timeline = TextOf(await http.GetStringAsync("activity?subject=invoice-0"));
+        Assert.DoesNotContain("Start anew", timeline);
+        Assert.Contains("can only be dismissed", timeline);
     }
 
     [Fact]

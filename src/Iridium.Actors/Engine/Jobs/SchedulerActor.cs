@@ -210,23 +210,8 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
 
     /// <summary>Runs an operation on the store, and sends its result to this actor.</summary>
     /// <param name="ifFailed">The message to send instead if it fails.</param>
-    private void Run(object ifFailed, Func<ProgramStore, Task<object>> operation)
-    {
-        RunAsync().PipeTo(Self);
-
-        async Task<object> RunAsync()
-        {
-            try
-            {
-                return await operation(await _parts.Session.GetAsync().ConfigureAwait(false)).ConfigureAwait(false);
-            }
-            catch (Exception failure)
-            {
-                // The store's session reports outages.
-                if (failure is not (StoreUnavailableException or ObjectDisposedException))
-                    _parts.Logger.OperationFailed(failure, "The scheduler's maintenance");
-                return ifFailed;
-            }
-        }
-    }
+    private void Run(object ifFailed, Func<ProgramStore, Task<object>> operation) =>
+        _parts
+            .Session.TryAsync(operation, _parts.Logger, "The scheduler's maintenance")
+            .PipeTo(Self, success: result => result ?? ifFailed);
 }

@@ -1,5 +1,7 @@
 using Akka.Actor;
+using Iridium.Actors.Engine.Diagnostics;
 using Iridium.Actors.Engine.Membership;
+using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Engine.Store;
 
@@ -111,6 +113,37 @@ internal sealed class StoreSession(
                 if (_status is ({ Lease: LeaseStatus.Expired } or { IsStandby: true }) and { Problem: { } problem })
                     throw new StoreUnavailableException(problem);
             }
+        }
+    }
+
+    /// <summary>Reads something, and waits for the end of an outage.</summary>
+    public async Task<T> ReadWhenAvailableAsync<T>(Func<ProgramStore, Task<T>> read, CancellationToken stopped)
+    {
+        while (true)
+        {
+            try
+            {
+                return await read(await GetAsync().ConfigureAwait(false)).ConfigureAwait(false);
+            }
+            catch (StoreUnavailableException)
+            {
+                await PauseAsync(stopped).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Returns null if an operation fails, and logs that. An outage has its own report.</summary>
+    public async Task<object?> TryAsync(Func<ProgramStore, Task<object>> operation, ILogger logger, string what)
+    {
+        try
+        {
+            return await operation(await GetAsync().ConfigureAwait(false)).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            if (failure is not (StoreUnavailableException or ObjectDisposedException))
+                logger.OperationFailed(failure, what);
+            return null;
         }
     }
 

@@ -33,15 +33,27 @@ internal sealed class EventImport(SqlDatabase database, long tenant)
         EventRouter.Add(transaction, routed, route, routing);
     }
 
-    /// <summary>Adds a run after its event and its program, unless it is queued or lacks what it belongs to.</summary>
+    /// <summary>Adds a run after its event and its program, unless it lacks what it belongs to.</summary>
+    /// <remarks>
+    /// An event that was handled during the export is queued too. Its instance recognizes that copy, or else was
+    /// exported earlier and needs it. But a packed instance is never activated, and a failure awaits its repair.
+    /// </remarks>
     public void AddRun(SqlTransaction transaction, PortableRun portable)
     {
         (EventIdentity identity, ProgramId program, string? handler, long retry, bool hasInstance, ProgramRun run) =
             portable;
         SqlText ofProgram = $"FROM iridium_program p WHERE p.tenant = {tenant} AND p.name = {program.Name}";
         SqlText hasProgram = $"EXISTS (SELECT 1 {ofProgram})";
-        if (portable.Packed is not null)
-            DropDelivery(transaction, program.Name, hasProgram);
+        SqlText isRun = $"tenant = {tenant} AND program = {program.Name} AND key = {run.Key} AND retry = {retry}";
+        if (portable.Packed is not null || run.Status == RunStatus.Failed)
+        {
+            SqlText queued = $"""
+                FROM iridium_run WHERE {isRun} AND {Db.Unindexed("status")} = 'queued'
+                    AND ({run.Status == RunStatus.Failed} OR NOT {hasProgram})
+                """;
+            transaction.Add($"DELETE FROM iridium_inbox WHERE tenant = {tenant} AND key IN (SELECT call_key {queued})");
+            transaction.Add($"DELETE {queued}");
+        }
         // Caches know a history by its instance, so an archive must not choose that of another program.
         portable.Packed?.Instance = database.Environment.NewAscendingId();
         bool mayBeLeft = hasInstance && run.Status == RunStatus.Failed && (handler is not null || run.Call is not null);
@@ -65,29 +77,21 @@ internal sealed class EventImport(SqlDatabase database, long tenant)
                 {run.Subject}, {run.DueAt}, {run.Target}, {run.Call}, {run.HoldsEvents},
                 {portable.PackedVersion}, CASE WHEN NOT {hasProgram} THEN {portable.Packed?.ToStored()} END
             FROM {owner}
-            ON CONFLICT DO NOTHING
+            ON CONFLICT (tenant, program, key, retry) DO UPDATE
+            SET status = excluded.status, instance = excluded.instance, cause = excluded.cause
+            WHERE iridium_run.status = 'queued' AND excluded.ended_at IS NULL AND excluded.instance IS NOT NULL
             """
         );
         if (run.Status is not (RunStatus.Running or RunStatus.Waiting or RunStatus.Failed))
             return;
         // Without its program, nothing would ever finish the run, and release its event.
-        const string Reason = "Its instance was deleted.";
         transaction.Add(
             $"""
-            UPDATE iridium_run SET status = 'cancelled', ended_at = started_at, outcome = {Reason:encoded}
-            WHERE tenant = {tenant} AND program = {program.Name} AND key = {run.Key} AND retry = {retry}
-                AND instance IS NULL
+            UPDATE iridium_run SET status = 'cancelled', ended_at = started_at,
+                outcome = {RunTable.InstanceDeleted:encoded}
+            WHERE {isRun} AND instance IS NULL AND status <> 'queued'
             """
         );
-    }
-
-    /// <summary>Takes back the delivery of an event that was handled during the export.</summary>
-    /// <remarks>An instance in the archive would recognize it, but a packed one is never activated.</remarks>
-    private void DropDelivery(SqlTransaction transaction, string target, SqlText hasInstance)
-    {
-        SqlText isPacked = $"tenant = {tenant} AND NOT {hasInstance}";
-        transaction.Add($"DELETE FROM iridium_inbox WHERE {isPacked} AND target = {target} AND kind = 'event'");
-        transaction.Add($"DELETE FROM iridium_run WHERE {isPacked} AND program = {target} AND ended_at IS NULL");
     }
 
     private SqlText Is(EventIdentity identity) =>

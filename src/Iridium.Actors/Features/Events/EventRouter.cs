@@ -4,6 +4,7 @@ using Iridium.Actors.Features.Pauses;
 using Iridium.Actors.Features.Runs;
 using Iridium.Actors.Features.Schedules;
 using Iridium.Palladium.Code;
+using Iridium.Runtime.Runs;
 
 namespace Iridium.Actors.Features.Events;
 
@@ -76,6 +77,36 @@ internal sealed class EventRouter(SqlDatabase database)
                 [.. Handler.Parse(row.TextOrNull("handlers") ?? "")]
             )
         );
+
+    /// <summary>Reads the runs of some events in a deployment, and gives each <see cref="Recipients.Of"/>.</summary>
+    public static async ValueTask<Func<long, PastRun[]>> ReadRunsAsync(
+        SqlTransaction transaction,
+        SqlText tenant,
+        string deployment,
+        long[] events
+    )
+    {
+        List<(long Event, PastRun Run)> rows = await transaction.QueryAsync(
+            $"""
+            SELECT event, number, program, handler, status, instance, cause, outcome, holds_events,
+                CASE WHEN holds_events THEN (SELECT n.position FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
+                    WHERE n.tenant = r.tenant AND n.target = r.program AND n.kind = 'event' AND n.event >= r.event
+                    ORDER BY n.position, n.number LIMIT 1) END AS next_position
+            FROM iridium_run r {Db.Index("iridium_run_event")}
+            WHERE tenant = {tenant} AND event IN {events} AND {Db.Unindexed("deployment")} = {deployment}
+                AND status <> 'retried' AND handler IS NOT NULL
+            ORDER BY event, number
+            """,
+            row => (row.Long("event"), ReadRun(row))
+        );
+        ILookup<long, PastRun> runs = rows.ToLookup(row => row.Event, row => row.Run);
+        // Only several runs have an order. That of a name which has been gone for 16 versions is a guess.
+        SqlText ofName = $"FROM iridium_deployment WHERE tenant = {tenant} AND name = {deployment}";
+        SqlText latest = $"SELECT COALESCE(handlers, '') {ofName} ORDER BY version DESC LIMIT 16";
+        List<string> versions = runs.Count < rows.Count ? await transaction.QueryAsync<string>(latest) : [];
+        List<string[]> names = versions.ConvertAll(text => Handler.Parse(text).Select(one => one.Function).ToArray());
+        return number => Recipients.Of(runs[number], names);
+    }
 
     /// <summary>Adds an event's run and its row for one handler. The transaction must hold the tenant's lock.</summary>
     /// <param name="routing">See <see cref="InboxRow.Routing"/>.</param>
@@ -178,6 +209,21 @@ internal sealed class EventRouter(SqlDatabase database)
             return [.. rows.Select(row => row.Run)];
         });
 
+    private static PastRun ReadRun(SqlRow row)
+    {
+        // Only its program gives a run's cause a call, when the handler starts.
+        bool hasStarted =
+            RunCause.Parser.ParseFrom(row.Bytes("cause")).Call.Length > 0
+            || row.DecodedOrNull("outcome") is RunTable.HandledBefore or RunTable.Overlapped;
+        RunStatus status = row.Named<RunStatus>("status");
+        return new PastRun(row.Long("number"), row.Text("program"), row.Text("handler"), status, hasStarted)
+        {
+            Instance = row.LongOrNull("instance"),
+            HoldsEvents = status == RunStatus.Failed && row.Bool("holds_events"),
+            NextPosition = row.LongOrNull("next_position"),
+        };
+    }
+
     private static SqlText IsOf(string deployment) =>
         $"target >= {deployment} AND target < {deployment + "0"} AND deployment = {deployment}";
 
@@ -262,28 +308,24 @@ internal sealed class EventRouter(SqlDatabase database)
         if (waiting.Count == 0)
             return null;
         SqlQuery<StoredEvent> header = EventLog.ReadHeader(transaction, tenant, row.Event);
-        List<Recipient> recipients = await transaction.QueryAsync(
-            $"SELECT handler, program, status {runs} AND status NOT IN ('skipped', 'retried') ORDER BY number",
-            run => new Recipient(
-                run.Text("handler"),
-                EventNames.IsOwnName(run.Text("program")),
-                IsWaiting: run.Text("status") == "queued"
-            )
-        );
+        PastRun[] had = (await ReadRunsAsync(transaction, $"{tenant}", current.Deployment, [row.Event]))(row.Event);
+        // A handler that was skipped is new again if a rollback brings it back.
+        had = Array.FindAll(had, run => run is not { Status: RunStatus.Skipped, IsMissed: true });
 
         long salt = database.Environment.NewAscendingId();
         StoredEvent logged = header.Rows[0];
         StoredEvent addressed = await ScheduleTable.ReaddressAsync(transaction, tenant, current.Deployment, logged);
         EventRoute[] wanted = current.Route(addressed, salt);
+        EventRoute[] ofInstance = own.Route(logged, salt);
         bool isOnOtherVersion = own.Routing != current.Routing;
         // If only plain handlers are left, a new one can be the instance's under another name, and both must not run.
         bool hasLeftInstance =
             wanted.All(route => route.IsPlain)
-            && wanted.Any(route => !recipients.Exists(one => one.Function == route.Function));
+            && wanted.Any(route => ofInstance.All(one => one.Function != route.Function));
         bool isPinned = isOnOtherVersion && !row.Route.IsPlain && !hasLeftInstance;
         if (isPinned)
-            wanted = Subscriber.Pin(wanted, own.Route(logged, salt));
-        List<Choice> chosen = Subscriber.Choose(wanted, recipients);
+            wanted = Subscriber.Pin(wanted, ofInstance);
+        List<Choice> chosen = Recipients.Choose(wanted, had, run => run.Status == RunStatus.Queued);
         long position = waiting.Min(one => one.Position);
         var routed = new RoutedEvent(tenant, $"{row.Event}", logged, waiting[0].PublishedAt)
         {
@@ -301,7 +343,7 @@ internal sealed class EventRouter(SqlDatabase database)
         }
         foreach ((EventRoute route, long run, _, _, _) in dropped)
         {
-            Choice? heir = chosen.Find(choice => choice.Replaces == route.Function);
+            Choice? heir = chosen.Find(choice => choice.Replaced?.Number == run);
             // Beside the run of a renamed handler, a skipped one under its old name would look like a lost event.
             bool isRenamed = heir is null ? !isPinned && chosen.Count >= waiting.Count : !IsPinned(route);
             // The subject's turn has yet to come, and a rollback can bring its handler back until then.

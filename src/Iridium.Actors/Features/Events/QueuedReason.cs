@@ -5,8 +5,8 @@ namespace Iridium.Actors.Features.Events;
 
 /// <summary>Says why a queued run has not started, for every list that shows one.</summary>
 /// <remarks>
-/// Only the first event of an instance is ever turned away, so the others have its reason. A pause is read directly,
-/// because a long backlog takes a while to be turned away.
+/// Only the first event or call of an instance is ever turned away, so the others have its reason. A pause is read
+/// directly, because a long backlog takes a while to be turned away.
 /// </remarks>
 internal static class QueuedReason
 {
@@ -19,9 +19,10 @@ internal static class QueuedReason
             WHEN {PauseTable.IsSuspended($"r.tenant")} THEN 'its tenant is suspended'
             WHEN {DeploymentStates.Of($"r.tenant", $"r.deployment")} = 'paused' THEN 'paused'
             ELSE COALESCE(
-                (SELECT COALESCE(n.reason, CASE WHEN n.run <> r.number THEN {Behind} END)
+                (SELECT COALESCE(n.reason, CASE WHEN n.run <> r.number AND n.kind = 'event' THEN {Behind} END)
                     FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
-                    WHERE n.tenant = r.tenant AND n.target = r.program AND n.kind = 'event'
+                    WHERE n.tenant = r.tenant AND n.target = COALESCE(r.target, r.program)
+                        AND n.kind = CASE WHEN r.handler IS NULL THEN 'call' ELSE 'event' END
                     ORDER BY n.position, n.number LIMIT 1),
                 {OnItsWay})
             END END AS reason

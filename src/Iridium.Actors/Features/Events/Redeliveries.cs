@@ -43,7 +43,7 @@ internal sealed record RedeliveryScope(
 /// <summary>A logged event, and what a redelivery does with it.</summary>
 internal sealed record ExaminedEvent(long Number, StoredEvent Header, DateTimeOffset PublishedAt, long Bytes)
 {
-    public Redelivery[] Deliveries { get; init; } = [];
+    public Choice[] Deliveries { get; init; } = [];
 
     /// <summary>Whether a handler of the deployment has started for it.</summary>
     public bool WasHandled { get; init; }
@@ -222,7 +222,7 @@ internal sealed class Redeliveries(SqlDatabase database)
                 );
             return (0, page);
 
-            bool IsLocked(Redelivery delivery) =>
+            bool IsLocked(Choice delivery) =>
                 delivery.Replaced is not { Instance: long instance and > 0 } run
                 || run is { HasStarted: false, Status: not RunStatus.Failed }
                 || programs.ContainsKey(instance);
@@ -331,7 +331,7 @@ internal sealed class Redeliveries(SqlDatabase database)
         foreach (ExaminedEvent logged in page)
         {
             DateTimeOffset at = logged.Deliveries.Any(one => one.KeepsPlace) ? logged.PublishedAt : now;
-            foreach (Redelivery delivery in logged.Deliveries)
+            foreach (Choice delivery in logged.Deliveries)
             {
                 var routed = new RoutedEvent(tenant, $"{logged.Number}", logged.Header, at)
                 {
@@ -419,21 +419,6 @@ internal sealed class Redeliveries(SqlDatabase database)
             """;
     }
 
-    private static PastRun ReadRun(SqlRow row)
-    {
-        // Only its program gives a run's cause a call, when the handler starts.
-        bool hasStarted =
-            RunCause.Parser.ParseFrom(row.Bytes("cause")).Call.Length > 0
-            || row.DecodedOrNull("outcome") is RunTable.HandledBefore or RunTable.Overlapped;
-        RunStatus status = row.Named<RunStatus>("status");
-        return new PastRun(row.Long("number"), row.Text("program"), row.Text("handler"), status, hasStarted)
-        {
-            Instance = row.LongOrNull("instance"),
-            HoldsEvents = status == RunStatus.Failed && row.Bool("holds_events"),
-            NextPosition = row.LongOrNull("next_position"),
-        };
-    }
-
     private async ValueTask<List<ExaminedEvent>> ExamineAsync(
         SqlTransaction transaction,
         RedeliveryScope scope,
@@ -458,20 +443,7 @@ internal sealed class Redeliveries(SqlDatabase database)
         if (found.Rows is not [var subscriber])
             throw new ProgramSuspendedException($"The deployment '{scope.Deployment}' has been disabled or deleted.");
         long[] numbers = [.. page.Select(logged => logged.Number)];
-        List<(long Event, PastRun Run)> rows = await transaction.QueryAsync(
-            $"""
-            SELECT event, number, program, handler, status, instance, cause, outcome, holds_events,
-                CASE WHEN holds_events THEN (SELECT n.position FROM iridium_inbox n {Db.Index("iridium_inbox_target")}
-                    WHERE n.tenant = r.tenant AND n.target = r.program AND n.kind = 'event' AND n.event >= r.event
-                    ORDER BY n.position, n.number LIMIT 1) END AS next_position
-            FROM iridium_run r {Db.Index("iridium_run_event")}
-            WHERE tenant = {tenant} AND event IN {numbers} AND {Db.Unindexed("deployment")} = {scope.Deployment}
-                AND status <> 'retried' AND handler IS NOT NULL
-            ORDER BY event, number
-            """,
-            row => (row.Long("event"), ReadRun(row))
-        );
-        ILookup<long, PastRun> runs = rows.ToLookup(row => row.Event, row => row.Run);
+        Func<long, PastRun[]> runsOf = await EventRouter.ReadRunsAsync(transaction, tenant, scope.Deployment, numbers);
         ScheduleState[] schedules = page.Exists(logged => logged.Header.IsOccurrence)
             ? await ScheduleTable.ReadStoredAsync(transaction, tenant, scope.Deployment)
             : [];
@@ -479,8 +451,8 @@ internal sealed class Redeliveries(SqlDatabase database)
         return page.ConvertAll(logged =>
             logged with
             {
-                Deliveries = RedeliveryRules.Choose(Route(logged.Header), [.. runs[logged.Number]], scope),
-                WasHandled = runs[logged.Number].Any(run => run.HasStarted),
+                Deliveries = Recipients.Redeliver(Route(logged.Header), runsOf(logged.Number), scope),
+                WasHandled = runsOf(logged.Number).Any(run => run.HasStarted),
                 Routing = subscriber.Routing,
             }
         );

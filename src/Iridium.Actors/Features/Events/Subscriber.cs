@@ -2,13 +2,6 @@ using Iridium.Palladium.Code;
 
 namespace Iridium.Actors.Features.Events;
 
-/// <summary>A handler for which an event waits, or for which it has started or was discarded.</summary>
-internal sealed record Recipient(string Function, bool IsPlain, bool IsWaiting);
-
-/// <summary>A handler that gets a waiting event.</summary>
-/// <param name="Replaces">The name under which the event has waited for it; null if it is new.</param>
-internal sealed record Choice(EventRoute Route, string? Replaces);
-
 /// <summary>Decides which handlers of a deployment's version get an event. It is pure.</summary>
 internal sealed record Subscriber(string Deployment, int Version, Handler[] Handlers)
 {
@@ -53,30 +46,5 @@ internal sealed record Subscriber(string Deployment, int Version, Handler[] Hand
                 chosen.Add(route with { Target = deployed.Target, IsSerial = deployed.IsSerial });
         }
         return [.. chosen.DistinctBy(route => route.Function)];
-    }
-
-    /// <summary>Returns the handlers that a waiting event gets, after its deployment's handlers have changed.</summary>
-    /// <remarks>
-    /// No name runs twice. New names are paired with those of their form that are gone, in the order of the source. If
-    /// a handler that has had the event is gone, any new name can be that handler again. It then gets the event only
-    /// in place of a waiting one.
-    /// </remarks>
-    /// <param name="wanted">The handlers that would get a new event.</param>
-    /// <param name="recipients">All that it has in the deployment, in the order of their runs.</param>
-    public static List<Choice> Choose(EventRoute[] wanted, List<Recipient> recipients)
-    {
-        List<Recipient> gone = recipients.FindAll(one => !wanted.Any(route => route.Function == one.Function));
-        bool mayRepeat = gone.Exists(one => !one.IsWaiting);
-        List<Choice> chosen = [];
-        // An instance starts its handlers in order, so if the numbers differ, the last names have not run yet.
-        foreach (EventRoute route in Enumerable.Reverse(wanted))
-        {
-            Recipient? former = recipients.Where(one => one.Function == route.Function).MaxBy(one => one.IsWaiting)
-                ?? gone.FindLast(one => one.IsPlain == route.IsPlain);
-            gone.Remove(former!);
-            if (former?.IsWaiting ?? !mayRepeat)
-                chosen.Insert(0, new Choice(route, former?.Function));
-        }
-        return chosen;
     }
 }

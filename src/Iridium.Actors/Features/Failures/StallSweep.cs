@@ -147,9 +147,11 @@ internal sealed class StallSweep(ProgramStore store)
     /// <remarks>It leaves out the program's name and any message of an error, which no erasure would reach.</remarks>
     private static async ValueTask<string> ExplainWaitAsync(SqlTransaction transaction, Candidate one)
     {
+        SqlText first = FirstQueued($"{one.TenantId}", $"{one.Name}");
         List<string> reasons = await transaction.QueryAsync(
-            $"SELECT r.program, {QueuedReason.OfRun} {FirstQueued($"{one.TenantId}", $"{one.Name}")}",
-            row => QueuedReason.Read(row)!.Split(": ")[0].Replace(row.Text("program"), one.Name)
+            $"SELECT r.program, COALESCE(r.target, r.program) AS receiver, {QueuedReason.OfRun} {first}",
+            row =>
+                QueuedReason.Read(row)!.Split(": ")[0].Replace(row.Text("receiver"), row.Text("receiver").Split('/')[0])
         );
         string reason = reasons.FirstOrDefault(QueuedReason.OnItsWay).TrimEnd('.');
         return $"A run has been queued for {MaxWait.TotalMinutes} minutes: {reason}.";

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Events;
+using Iridium.Actors.Features.Pauses;
 using Iridium.Palladium.Errors;
 using Iridium.Runtime.Events;
 using Iridium.Runtime.Runs;
@@ -10,7 +11,7 @@ namespace Iridium.Actors.Features.Runs;
 
 /// <summary>A run as it is listed.</summary>
 /// <param name="Number">Identifies it, and ascends in the order in which runs were first written.</param>
-internal sealed record ListedRun(long Number, string Program, ProgramRun Run)
+internal sealed record ListedRun(long Number, string Deployment, string Program, ProgramRun Run)
 {
     /// <summary>Why it is queued, or what it waits for if that is known; otherwise null.</summary>
     public string? WaitsFor { get; init; }
@@ -23,8 +24,6 @@ internal sealed record ListedRun(long Number, string Program, ProgramRun Run)
 
     /// <summary>The number of its event in the log; null if it has none.</summary>
     public long? Event { get; init; }
-
-    public string Deployment => Program.Split('/')[0];
 }
 
 /// <summary>How many of a deployment's runs have a status that is not final.</summary>
@@ -83,7 +82,7 @@ internal sealed class RunTable(SqlDatabase database)
     /// <summary>What a list needs from a run <c>r</c>, which is not its packed instance.</summary>
     private static readonly SqlText Columns = $"""
         r.number, r.program, r.key, r.cause, r.status, r.started_at, r.ended_at, r.output_start, r.output_end,
-        r.outcome, r.traceback, r.event, r.due_at, r.target, r.holds_events
+        r.outcome, r.traceback, r.deployment, r.event, r.due_at, r.target, r.holds_events
         """;
 
     private static readonly SqlText ByInstance = $"iridium_run {Db.Index("iridium_run_instance")}";
@@ -273,13 +272,15 @@ internal sealed class RunTable(SqlDatabase database)
     }
 
     /// <summary>Detaches a page of finished runs. The purge continues with the rest.</summary>
-    public static SqlText DetachPage(long tenant, long[] instances)
+    /// <param name="name">Null for the runs of events. Otherwise the others are left to this name.</param>
+    public static SqlText DetachPage(long tenant, long[] instances, string? name = null)
     {
+        long? owner = name is null ? null : OwnerOf(name);
         SqlText page = $"""
-            FROM {ByInstance} WHERE {Of(Db.Hidden(tenant), instances)} AND +event IS NOT NULL
+            FROM {ByInstance} WHERE {Of(Db.Hidden(tenant), instances)} AND (+event IS NULL) = {name is not null}
             LIMIT {TransactionSize.PageRows:literal}
             """;
-        return $"UPDATE iridium_run SET instance = NULL WHERE {Db.Rows(page)}";
+        return $"UPDATE iridium_run SET instance = {owner} WHERE {Db.Rows(page)}";
     }
 
     /// <summary>Closes a page of the failed and redelivered runs of a program that is about to go.</summary>
@@ -433,7 +434,7 @@ internal sealed class RunTable(SqlDatabase database)
             ProgramRun run = Read(row);
             if (row.TextOrNull("event_id") is { } id)
                 (run.Cause.EventId, run.Cause.EventType) = (id, row.Text("event_type"));
-            return new ListedRun(row.Long("number"), row.Text("program"), run)
+            return new ListedRun(row.Long("number"), row.Text("deployment"), row.Text("program"), run)
             {
                 Event = row.LongOrNull("event"),
                 WaitsFor = QueuedReason.Read(row),
@@ -506,13 +507,18 @@ internal sealed class RunTable(SqlDatabase database)
         );
 
     /// <summary>Returns the assignments that cancel an unfinished run, and dismiss a failed one.</summary>
-    private static SqlText Closed(string reason, SqlText now) =>
-        $"""
+    /// <remarks>A dismissal is final, so disabling cancels a failed handler. A redelivery may want it.</remarks>
+    public static SqlText Closed(string reason, SqlText now)
+    {
+        bool isDisabled = reason == DeploymentStates.WasDisabled;
+        SqlText isCancelled = $"ended_at IS NULL OR ({isDisabled} AND status = 'failed' AND handler IS NOT NULL)";
+        return $"""
             ended_at = COALESCE(ended_at, {now}),
-                status = CASE WHEN ended_at IS NULL THEN 'cancelled' WHEN status = 'failed' THEN 'dismissed'
+                status = CASE WHEN {isCancelled} THEN 'cancelled' WHEN status = 'failed' THEN 'dismissed'
                     ELSE status END,
-                outcome = CASE WHEN ended_at IS NULL THEN {reason:encoded} ELSE outcome END
+                outcome = CASE WHEN {isCancelled} THEN {reason:encoded} ELSE outcome END
             """;
+    }
 
     public static SqlText IsOfCall(ProgramRecord program, long key) =>
         $"tenant = {TenantTable.IdOf(program.Id.Tenant)} AND program = {program.Id.Name} AND key = {key}";

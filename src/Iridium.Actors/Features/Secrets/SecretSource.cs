@@ -95,19 +95,6 @@ internal sealed class SecretSource(NodeServices node, HostCallContext call, Canc
         );
 
     /// <summary>Waits out an outage of the store, for as long as the program waits for its host call.</summary>
-    private async Task<T> ReadAsync<T>(Func<ProgramStore, Task<T>> read)
-    {
-        while (true)
-        {
-            try
-            {
-                ProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
-                return await read(store).ConfigureAwait(false);
-            }
-            catch (StoreUnavailableException)
-            {
-                await Task.Delay(StoreSession.RetryInterval, cancellationToken).ConfigureAwait(false);
-            }
-        }
-    }
+    private Task<T> ReadAsync<T>(Func<ProgramStore, Task<T>> read) =>
+        node.Session.ReadWhenAvailableAsync(read, cancellationToken);
 }

@@ -38,7 +38,10 @@ internal static class RetryActions
             ListedRun? run = visit.Number("listed") is { } number
                 ? await visit.Client.Runs.FindAsync(number, visit.Cancellation)
                 : null;
-            if (run is null || !await RedeliveryActions.CanStartAnewAsync(visit, run))
+            // A child that has ended gets no successor in which its call could start anew.
+            bool isEndedChild =
+                rejected.Reason == RetryRejection.NotRetryable && visit.Program.Id.Deployment != run?.Deployment;
+            if (run is null || isEndedChild || !await RedeliveryActions.CanStartAnewAsync(visit, run))
                 throw;
             string why = rejected.Reason == RetryRejection.ProgramContinued ? RunView.Overtaken : rejected.Message;
             Html anew = RedeliveryActions.RenderAnewButton(visit, run, "primary");

@@ -366,14 +366,12 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
         run.Run is { EndedAt: null, DueAt: { } due } ? due : run.Run.StartedAt;
 
     private Html Entry(ListedRun run) =>
-        Entry($"run {run.Number}", RunView.CauseOf(run), TimeOf(run), None, Render(run, isOvertaken: false));
+        Entry($"run {run.Number}", RunView.CauseOf(run), TimeOf(run), None, Render(run, [], isOvertaken: false));
 
-    private Html Render(ListedRun run, bool isOvertaken)
+    private Html Render(ListedRun run, IEnumerable<ListedRun> ofEvent, bool isOvertaken)
     {
-        string? obstacle =
-            isOvertaken ? RunView.Overtaken
-            : RunView.HasLostHandler(run, automations.Find(one => one.Name == run.Deployment)) ? RunView.HandlerGone
-            : null;
+        Deployment? current = automations.Find(one => one.Name == run.Deployment);
+        string? obstacle = RunView.ExplainLoss(run, current, ofEvent) ?? (isOvertaken ? RunView.Overtaken : null);
         return RunView.Render(visit, run, TitleOf(run.Deployment), obstacle);
     }
 
@@ -393,7 +391,7 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
                 : None;
             return $"""<li class="run row silence"><span class="grow muted">{why.Text}</span>{action}</li>""";
         });
-        Html outcomes = Each(runs, run => Render(run, isOvertaken(run)));
+        Html outcomes = Each(runs, run => Render(run, runs, isOvertaken(run)));
         return Entry(
             $"event {logged.Number}",
             EventNames.IsSystem(logged.Type) ? HeadlineOf(logged) : RunView.TypeOf(logged.Type),

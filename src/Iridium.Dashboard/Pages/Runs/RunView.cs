@@ -13,12 +13,21 @@ internal static class RunView
     public const string Overtaken =
         "This run cannot continue, because the automation has since done other work for its subject.";
 
-    public const string HandlerGone = "This run cannot continue, because the automation no longer has its handler.";
+    private const string HandlerGone = "This run cannot continue, because the automation no longer has its handler.",
+        NoHeir = "This run can only be dismissed, because no handler has taken the place of its own.";
 
-    /// <summary>Returns whether a deploy has renamed or removed a run's handler, which prevents its retry.</summary>
-    public static bool HasLostHandler(ListedRun run, Deployment? current) =>
-        run.Run.Cause is { Trigger: "Event" } cause
-        && current?.Triggers.All(one => one.Handler != cause.Function) == true;
+    /// <summary>Says that a deploy has renamed or removed a run's handler, which prevents its retry; or null.</summary>
+    /// <param name="ofEvent">The runs of its event, as far as they are known.</param>
+    public static string? ExplainLoss(ListedRun run, Deployment? current, IEnumerable<ListedRun> ofEvent)
+    {
+        var cause = run.Run.Cause;
+        if (cause.Trigger != "Event" || current?.Triggers.All(one => one.Handler != cause.Function) != true)
+            return null;
+        var done = ofEvent.Where(one => one.Deployment == run.Deployment && one.Run.Status == RunStatus.Succeeded);
+        var free = current.Triggers.ExceptBy(done.Select(one => one.Run.Cause.Function), one => one.Handler);
+        bool hasHeir = free.Any(one => EventNames.Matches(one.EventType ?? EventNames.ScheduleType, cause.EventType));
+        return hasHeir ? HandlerGone : NoHeir;
+    }
 
     /// <summary>Links to the timeline that has a run.</summary>
     public static string LinkTo(Visit visit, ListedRun run) =>
@@ -87,7 +96,7 @@ internal static class RunView
             <li class="run" data-path="{listed.Number}"><div class="row">
               <a class="name" href="{visit.Link("automation", ("name", listed.Deployment))}">{title}</a>
               <code class="muted">{run.Cause.Function}()</code>{target}{Status(run.Status)}
-              <div class="row end grow">{Buttons(visit, listed, title, canContinue: obstacle is null)}</div></div>
+              <div class="row end grow">{Buttons(visit, listed, title, obstacle)}</div></div>
               <div>{steps}</div><div>{OutcomeOf(visit, listed)}
                 {When(
                 obstacle is not null && run.Status == RunStatus.Failed,
@@ -249,7 +258,7 @@ internal static class RunView
         };
     }
 
-    private static Html Buttons(Visit visit, ListedRun run, string title, bool canContinue)
+    private static Html Buttons(Visit visit, ListedRun run, string title, string? obstacle)
     {
         Html debug = run.Run.Status == RunStatus.Retried ? None : DebugButton(visit, run);
         if (!visit.Can(IridiumRoles.Operate))
@@ -268,9 +277,10 @@ internal static class RunView
             run.Run.IsOpenFailure,
             Button(visit.Link("dismiss", ("name", run.Program)), "Dismiss", question, "small")
         );
+        Html anew = When(obstacle != NoHeir, RedeliveryActions.RenderAnewButton(visit, run, "small"));
         // No retry continues a send.
-        if (!canContinue || run.Run.Target is not null)
-            return $"{debug}{dismiss}{RedeliveryActions.RenderAnewButton(visit, run, "small")}";
+        if (obstacle is not null || run.Run.Target is not null)
+            return $"{debug}{dismiss}{anew}";
         Html retry = AskButton(
             visit.Link("try-retry", ("name", run.Program), ("run", ~run.Run.Key), ("listed", run.Number)),
             "Retry…",

@@ -36,8 +36,6 @@ internal sealed class BatchOptions(string action, string done)
 
     public bool IsDryRun(ClientSession session) => session.Get(_dryRun);
 
-    public bool IsConfirmed(ClientSession session) => session.Get(_yes);
-
     public Option[] Options => [.. _filters.All, All, _yes, _dryRun, _rate, _noWait];
 
     /// <summary>Returns whether the command line asks for a batch, which can also be of one program.</summary>

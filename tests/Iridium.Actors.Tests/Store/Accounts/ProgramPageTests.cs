@@ -16,7 +16,7 @@ public sealed class ProgramPageTests : StoreTest
 
     [Theory]
     [InlineData("disable", 6, "waiting", "cancelled")]
-    [InlineData("disable", 1, "failed", "dismissed")]
+    [InlineData("disable", 1, "failed", "cancelled")]
     [InlineData("delete", 6, "waiting", "cancelled")]
     [InlineData("delete", 1, "failed", "dismissed")]
     [InlineData("erase", 6, "waiting", "cancelled")]

@@ -102,9 +102,9 @@ internal sealed record Subject(Timing Timing, Release Deployed)
 
     public Subject Discard() => Waiting.Aggregate(this, (state, one) => state.Close(one));
 
-    /// <summary>All failures are dismissed, also those that have outlived their instance.</summary>
+    /// <summary>All failures are cancelled, also those that have outlived their instance.</summary>
     public Subject Disable() =>
-        Discard().Finish(run => run.Status == RunStatus.Failed, RunStatus.Dismissed).Cancel(_ => true) with
+        Discard().Finish(run => run.Status == RunStatus.Failed, RunStatus.Cancelled).Cancel(_ => true) with
         {
             IsDisabled = true,
             Saved = null,

@@ -56,21 +56,10 @@ internal sealed class ProgramStorage(
     {
         if (!activation.IsNamed)
             return new CallResult?[keys.Length];
-        while (true)
-        {
-            try
-            {
-                ProgramStore store = await session.GetAsync().ConfigureAwait(false);
-                StoredResult?[] found = await store
-                    .Results.FindAllAsync(activation.Record, keys, clock.Now)
-                    .ConfigureAwait(false);
-                return [.. found.Select(one => one is null ? null : CallResult.Parser.ParseFrom(one.Data.Span))];
-            }
-            catch (StoreUnavailableException)
-            {
-                await session.PauseAsync(_stopped.Token).ConfigureAwait(false);
-            }
-        }
+        StoredResult?[] found = await session.ReadWhenAvailableAsync(Find, _stopped.Token).ConfigureAwait(false);
+        return [.. found.Select(one => one is null ? null : CallResult.Parser.ParseFrom(one.Data.Span))];
+
+        Task<StoredResult?[]> Find(ProgramStore open) => open.Results.FindAllAsync(activation.Record, keys, clock.Now);
     }
 
     /// <summary>Returns whether the program's row has been deleted, or has another epoch than its claim.</summary>

@@ -1,5 +1,6 @@
 using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Events;
+using Iridium.Actors.Features.Runs;
 
 namespace Iridium.Actors.Engine.Store;
 
@@ -81,6 +82,14 @@ internal sealed class HistoryBudget(SqlDatabase database, StorageScan scan)
                 return true;
         }
         programs.RemoveAll(program => !ended.Contains(program.Instance));
+        // Runs are part of the log. But an erasure would not find those of a child, or of an event's own instance.
+        foreach (LockedProgram one in programs)
+        {
+            if (one.Record is { Parent: null, Id.Name: var name } && !EventNames.IsOwnName(name))
+                await transaction.ExecuteAsync(RunTable.DetachPage(one.Tenant, [one.Instance], name));
+            if (transaction.Size!.HasChangedPage)
+                return true;
+        }
         List<LockedProgram> first = await Deletions.TakePageAsync(transaction, programs);
         Deletions.Delete(transaction, first);
         return first.Count < programs.Count;

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Iridium.Actors.Engine.Diagnostics;
 using Iridium.Actors.Engine.Routing;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Tenants;
@@ -220,19 +219,12 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
 
         async Task<object> RunAsync()
         {
-            try
-            {
-                if (_parts.Session.Store is { } store)
-                    return await operation(store).ConfigureAwait(false);
-            }
-            catch (Exception failure)
-            {
-                // The store's session reports outages.
-                if (failure is not (StoreUnavailableException or ObjectDisposedException))
-                    _parts.Logger.OperationFailed(failure, "A delivery from the inbox");
-            }
-            _parts.Delivery.SweepNext();
-            return ifFailed;
+            object? result = _parts.Session.Store is null
+                ? null
+                : await _parts.Session.TryAsync(operation, _parts.Logger, "A delivery").ConfigureAwait(false);
+            if (result is null)
+                _parts.Delivery.SweepNext();
+            return result ?? ifFailed;
         }
     }
 }

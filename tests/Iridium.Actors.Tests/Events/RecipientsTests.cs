@@ -3,7 +3,7 @@ using Iridium.Actors.Features.Events;
 namespace Iridium.Actors.Tests.Events;
 
 [Trait("Category", "Core")]
-public sealed class RedeliveryRulesTests
+public sealed class RecipientsTests
 {
     /// <param name="history">The event's runs. A plus sign marks one that has started.</param>
     [Theory]
@@ -14,6 +14,8 @@ public sealed class RedeliveryRulesTests
     [InlineData("a+Cancelled", "a", false, "")]
     [InlineData("a+Cancelled", "a", true, "a")]
     [InlineData("a+Succeeded a+Failed", "a", true, "a")]
+    [InlineData("a+Succeeded a-Cancelled", "a", false, "")]
+    [InlineData("a+Failed", "renamed added", true, "renamed")]
     [InlineData("a+Dismissed", "a", true, "")]
     [InlineData("a-Cancelled", "added a", false, "a")]
     [InlineData("a-Cancelled", "renamed", false, "renamed")]
@@ -35,7 +37,7 @@ public sealed class RedeliveryRulesTests
         PastRun[] runs = [.. history.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(Parse)];
         var scope = new RedeliveryScope("acme", "app", Since: null, "s", LastEvent: 1, again ? runs.Length : 0);
 
-        Redelivery[] deliveries = RedeliveryRules.Choose(wanted, runs, scope);
+        Choice[] deliveries = Recipients.Redeliver(wanted, Recipients.Of(runs, []), scope);
 
         Assert.Equal(chosen, string.Join(' ', deliveries.Select(one => one.Route.Function)));
 
