@@ -10,7 +10,7 @@ namespace Iridium.Runtime.Confinement;
 /// </summary>
 internal static class LinuxConfinement
 {
-    /// <summary>The variable that tells a worker that it has started itself again.</summary>
+    /// <summary>Tells a worker that it has started itself again. It has the failure of Landlock, if any.</summary>
     private const string RestartedVariable = "IRIDIUM_WORKER_RESTARTED";
 
     private const string Threads = "/proc/self/task";
@@ -69,8 +69,8 @@ internal static class LinuxConfinement
         prctl(PrSetParentDeathSignal, SigKill, 0, 0, 0);
         if (getppid() != parent)
             _exit(0);
-        if (Environment.GetEnvironmentVariable(RestartedVariable) is not null)
-            return null;
+        if (Environment.GetEnvironmentVariable(RestartedVariable) is { } earlier)
+            return earlier is "" ? null : earlier;
         if (!Directory.Exists(Threads))
             return "/proc is not mounted";
         OfferToOomKiller();
@@ -80,11 +80,12 @@ internal static class LinuxConfinement
         if (prctl(PrSetNoNewPrivileges, 1, 0, 0, 0) != 0)
             return Failure("prctl(PR_SET_NO_NEW_PRIVS)");
         DropCapabilities();
-        if (!TryForbidChanges())
-            return Failure("Landlock");
+        // The worker may serve without Landlock, so the other restrictions must follow.
+        string? refusal = TryForbidChanges() ? null : Failure("Landlock");
         CloseInheritedDescriptors();
         addressSpaceBytes = Math.Min(addressSpaceBytes, AddressSpaceLimit ?? long.MaxValue);
-        return Directory.GetDirectories(Threads).Length == 1 ? Limit(addressSpaceBytes) : Restart(addressSpaceBytes);
+        bool isAlone = Directory.GetDirectories(Threads).Length == 1;
+        return isAlone ? Limit(addressSpaceBytes) ?? refusal : Restart(addressSpaceBytes, refusal);
     }
 
     /// <summary>
@@ -145,12 +146,13 @@ internal static class LinuxConfinement
             : Failure("setrlimit");
 
     /// <returns>Why the program has not been started again.</returns>
-    private static string Restart(long addressSpaceBytes)
+    private static string Restart(long addressSpaceBytes, string? refusal)
     {
         // Each argument ends with a zero, so the last part is empty. It becomes the null that ends the list.
         string?[] arguments = File.ReadAllText("/proc/self/cmdline").Split('\0');
         arguments[^1] = null;
-        string?[] environment = [.. VariablesOf(Environment.GetEnvironmentVariables()), $"{RestartedVariable}=1", null];
+        string restarted = $"{RestartedVariable}={refusal}";
+        string?[] environment = [.. VariablesOf(Environment.GetEnvironmentVariables()), restarted, null];
         string program = Environment.ProcessPath!;
         // The running .NET may have reserved more address space than the limit, so the call is compiled before it is
         // set.

@@ -5,6 +5,7 @@ using System.Text.RegularExpressions;
 using Iridium.Actors.Engine.Workers;
 using Iridium.Runtime;
 using Iridium.Runtime.Confinement;
+using Iridium.Runtime.Wire;
 
 namespace Iridium.Actors.Tests.Workers;
 
@@ -42,6 +43,27 @@ public sealed class ConfinementTests
         Assert.Matches($@"NSpgid:\s+{worker.Id}\b", status);
         Assert.DoesNotContain("HOME=", environment, StringComparison.Ordinal);
         Assert.Equal(0, worker.ExitCode);
+    }
+
+    [LandlockFact]
+    public async Task A_worker_whose_Landlock_rules_are_refused_says_so_and_has_all_other_restrictions()
+    {
+        using var launcher = new WorkerLauncher("");
+        launcher.Starting = _ => LandlockFactAttribute.UseUpLayers();
+        using Process worker = await launcher.StartAsync(
+            new WorkerSettings(Environment.ProcessId, 1, true, 256 << 20, 1 << 20)
+        );
+        Stream answers = worker.StandardOutput.BaseStream;
+        var header = new byte[WireWriter.HeaderBytes];
+        await answers.ReadExactlyAsync(header).AsTask().WaitAsync(TestNode.Patience);
+        var frame = new byte[BitConverter.ToInt32(header)];
+        await answers.ReadExactlyAsync(frame);
+
+        var ready = (WorkerReady)WireFormat.Read<Answer>(new WireReader(frame)).Response;
+        string limits = await File.ReadAllTextAsync($"/proc/{worker.Id}/limits");
+
+        Assert.StartsWith("Landlock failed", ready.Unconfined, StringComparison.Ordinal);
+        Assert.Matches(@"(?s)Max file size +0 +0 .*Max core file size +0 +0 .*Max address space +\d+ +\d+ ", limits);
     }
 
     [LinuxFact]
@@ -165,6 +187,35 @@ public sealed class ConfinementTests
     private sealed class LinuxFactAttribute : FactAttribute
     {
         public LinuxFactAttribute() => Skip = LinuxConfinement.Obstacle;
+    }
+
+    private sealed class LandlockFactAttribute : FactAttribute
+    {
+        private const int CreateRuleset = 444;
+        private const int RestrictSelf = 446;
+
+        public LandlockFactAttribute() =>
+            Skip = LinuxConfinement.Obstacle ?? (syscall(CreateRuleset, 0, 0, 1) < 1 ? "It needs Landlock." : null);
+
+        /// <summary>Gives the calling thread, and the processes that it starts, all 16 layers of rules.</summary>
+        public static void UseUpLayers()
+        {
+            const int SetNoNewPrivileges = 38;
+            const long MakesBlockDevices = 1 << 11;
+            Assert.Equal(0, prctl(SetNoNewPrivileges, 1, 0, 0, 0));
+            long ruleset = syscall(CreateRuleset, [MakesBlockDevices], sizeof(long), 0);
+            for (int layer = 0; layer < 16; layer++)
+                _ = syscall(RestrictSelf, ruleset, 0, 0);
+        }
+
+        [DllImport("libc")]
+        private static extern int prctl(int option, long second, long third, long fourth, long fifth);
+
+        [DllImport("libc")]
+        private static extern long syscall(long number, long first, long second, long third);
+
+        [DllImport("libc")]
+        private static extern long syscall(long number, long[] first, long second, long third);
     }
 
     private sealed class KernelHeadersFactAttribute : FactAttribute
