@@ -41,10 +41,8 @@ public class VerifiedImage
     /// <summary>The address after the last instruction. A program that reaches it has run off its end.</summary>
     public int CodeEnd { get; }
 
-    /// <summary>
-    /// The SHA-256 hash of the version, data, code start, code and files. It ties a snapshot to its program.
-    /// </summary>
-    public ReadOnlyMemory<byte> Hash => _hash ??= ComputeHash();
+    /// <summary>The SHA-256 hash of the version, data, code start, code and files.</summary>
+    public ReadOnlyMemory<byte> Hash => _hash ??= ComputeHash(bundle => bundle.Hash);
 
     /// <summary>The source and data files that the image carries.</summary>
     public virtual ProgramFiles Files => ProgramFiles.Empty;
@@ -100,9 +98,9 @@ public class VerifiedImage
         return whole;
     }
 
-    private byte[] ComputeHash()
+    private protected byte[] ComputeHash(Func<FileBundle, ReadOnlyMemory<byte>> hashOf)
     {
         byte[] head = [(byte)Version, .. BitConverter.GetBytes(CodeStart), .. BitConverter.GetBytes(LengthOf(_data))];
-        return Hashes.Instance.Sha256([head, .. _data, .. _code, .. Files.Bundles.Select(bundle => bundle.Hash)]);
+        return Hashes.Instance.Sha256([head, .. _data, .. _code, .. Files.Bundles.Select(hashOf)]);
     }
 }

@@ -293,6 +293,15 @@ public sealed class RunTimeCodeTests
     }
 
     [Fact]
+    public void A_snapshot_fits_no_image_with_other_files()
+    {
+        var first = new UpgradedProgram("x = 1", files: FilesOf(("page", "v1")));
+        var second = new UpgradedProgram("x = 1", files: FilesOf(("page", "v2")));
+
+        Assert.Equal(SnapshotError.Program, Snapshot.Restore(Snapshot.Take(first.Machine), second.Machine.Image).Error);
+    }
+
+    [Fact]
     public void A_script_is_upgraded_while_it_waits_in_such_code()
     {
         const string Source =

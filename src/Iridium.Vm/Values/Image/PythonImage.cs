@@ -19,6 +19,9 @@ internal sealed class PythonImage(ProgramCode program)
     /// <summary>Null if the image has none.</summary>
     public BaseSnapshot? Base { get; } = BaseSnapshot.Of(program.Files);
 
+    /// <summary>Ties a snapshot to its program. Each new worker needs it, so the files have only checksums.</summary>
+    public byte[] Tag => field ??= ComputeHash(one => BitConverter.GetBytes(Snapshot.Checksum(one.Bytes.Span)));
+
     public override ProgramFiles Files => Program.Files;
 
     public override ReadOnlyMemory<byte> SourceHash(string? only = null)

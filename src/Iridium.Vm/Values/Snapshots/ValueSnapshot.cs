@@ -59,7 +59,7 @@ internal static class ValueSnapshot
     {
         to.Raw(Snapshot.Magic);
         to.Byte(FormatVersion);
-        to.Raw(machine.Image.Hash.Span);
+        to.Raw(((PythonImage)machine.Image).Tag);
         to.Raw(machine.Id.ToByteArray());
         to.Signed(machine.Fuel);
         SnapshotWriter.Write(machine.Values, to, outline: outline);
@@ -110,7 +110,7 @@ internal static class ValueSnapshot
             : new RestoreResult(machine, SnapshotError.None);
     }
 
-    private static SnapshotError Check(ReadOnlySpan<byte> bytes, VerifiedImage image)
+    private static SnapshotError Check(ReadOnlySpan<byte> bytes, PythonImage image)
     {
         if (!bytes.StartsWith(Snapshot.Magic))
             return SnapshotError.Magic;
@@ -122,6 +122,6 @@ internal static class ValueSnapshot
             Snapshot.Checksum(bytes[..^sizeof(uint)]) != BinaryPrimitives.ReadUInt32LittleEndian(bytes[^sizeof(uint)..])
         )
             return SnapshotError.Checksum;
-        return image.Hash.Span.SequenceEqual(bytes.Slice(5, 32)) ? SnapshotError.None : SnapshotError.Program;
+        return image.Tag.AsSpan().SequenceEqual(bytes.Slice(5, 32)) ? SnapshotError.None : SnapshotError.Program;
     }
 }

@@ -28,8 +28,6 @@ internal sealed class DigestState
     /// <summary>The chaining words, for a function that takes parameters.</summary>
     public Span<ulong> Words => _memory.AsSpan(0, StateWords);
 
-    public bool IsEmpty => _memory[HashWords - 1] == 0;
-
     public bool IsKeyed => _memory[^1] != 0;
 
     /// <summary>Begins an HMAC (RFC 2104).</summary>

@@ -1,4 +1,3 @@
-using Iridium.Vm.Image;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Binary;
@@ -11,12 +10,6 @@ internal sealed class HashObject(ClassObject type, DigestState? state, int size)
 
     private DigestState _state = state!;
     private int _size = size;
-
-    /// <summary>
-    /// The only input of a SHA-256 so far, which the state has not absorbed. Most hashes have one input, and .NET
-    /// hashes that with the processor's own instructions (idiom <c>sha256_3kb</c>).
-    /// </summary>
-    private BytesObject? _only;
 
     public static ClassObject Type { get; } =
         new("HASH", "_hashlib", Classes.Object, () => new HashObject(Type!, null, 0));
@@ -58,11 +51,7 @@ internal sealed class HashObject(ClassObject type, DigestState? state, int size)
     {
         string? name = _state?.Digest.Name;
         fields.Visit(ref name);
-        int size = _only is null ? _size : ~_size;
-        fields.Visit(ref size);
-        _size = Math.Max(size, ~size);
-        if (size < 0)
-            fields.Visit(ref _only);
+        fields.Visit(ref _size);
         if (fields.IsReading)
             _state = new DigestState(Digest.All[name!]);
         _state!.Visit(fields);
@@ -76,12 +65,6 @@ internal sealed class HashObject(ClassObject type, DigestState? state, int size)
             throw ProgramErrors.Type("Strings must be encoded before hashing");
         if (!BytesLike.CanRead(data))
             throw ProgramErrors.Type("object supporting the buffer API required");
-        if (_only is not null)
-            _state.Update(call.Meter, _only.Bytes);
-        bool isOnly = _state.IsEmpty && _state.Digest.Name == "sha256";
-        _only = isOnly && data.Ref is BytesObject { Count: > 128 and <= BytesAtOnce } bytes ? bytes : null;
-        if (_only is not null)
-            return result;
         ReadOnlySpan<byte> rest = BytesLike.Read(data);
         rest = rest[(int)Math.Clamp(offset, 0, rest.Length)..];
         _state.Update(call.Meter, rest[..Math.Min(rest.Length, BytesAtOnce)]);
@@ -94,11 +77,7 @@ internal sealed class HashObject(ClassObject type, DigestState? state, int size)
         byte[] result = call.Meter.NewArray<byte>(
             self._size > 0 || self._state.IsKeyed ? self._size : Math.Max(0, call.Integer(1))
         );
-        call.Work(self._only is null ? 0 : 10 + self._only.Count / 32);
-        if (self._only is null)
-            self._state.Finish(call.Meter, result);
-        else
-            Hashes.Instance.Sha256(self._only.Bytes).CopyTo(result, 0);
+        self._state.Finish(call.Meter, result);
         return result;
     }
 
@@ -115,6 +94,6 @@ internal sealed class HashObject(ClassObject type, DigestState? state, int size)
         HashObject self = Self(ref call);
         var state = new DigestState(self._state.Digest);
         state.CopyFrom(self._state);
-        return Begin(ref call, state, self._only is null ? Value.None : self._only, self._size);
+        return Begin(ref call, state, Value.None, self._size);
     }
 }

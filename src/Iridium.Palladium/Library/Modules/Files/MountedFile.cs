@@ -1,5 +1,4 @@
-using System.Buffers.Binary;
-using Iridium.Vm.Image;
+using Iridium.Vm.Execution;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Files;
@@ -45,9 +44,9 @@ internal sealed class MountedFile
 
     public ReadOnlySpan<byte> Content => _content is null ? default : _content.Value.Span;
 
-    /// <summary>A hash of the content, by which an open file notices that an upgrade has replaced it.</summary>
+    /// <summary>A checksum of the content, by which an open file notices that an upgrade has replaced it.</summary>
     public long Stamp =>
-        _stamp != 0 ? _stamp : _stamp = BinaryPrimitives.ReadInt64LittleEndian(Hashes.Instance.Sha256(Content)) | 1;
+        _stamp != 0 ? _stamp : _stamp = (long)Snapshot.Checksum(Content) << 32 | (long)Content.Length << 1 | 1;
 
     /// <summary>A time that changes with the content, so that a program's caches notice an upgrade.</summary>
     public double ModifiedAt => IsDirectory ? Modified : Modified + 2 * ((ulong)Stamp >> StampShift);
