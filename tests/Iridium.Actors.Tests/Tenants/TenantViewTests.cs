@@ -59,7 +59,7 @@ public sealed class TenantViewTests : EventTest
     }
 
     [Fact]
-    public async Task Deployments_beyond_the_limit_of_a_view_run_and_pause()
+    public async Task Deployments_beyond_the_limit_of_a_view_run_pause_and_are_read_once()
     {
         await StartNodeAsync();
         await DeployAsync("last", "def ping(): return 'pong'", Shop);
@@ -79,6 +79,10 @@ public sealed class TenantViewTests : EventTest
         TenantView view = await Host.Services.Tenants.GetViewAsync(Shop);
         Assert.DoesNotContain("last", view.Deployments.Keys);
         Assert.Equal(DeploymentState.Paused, view.States["last"]);
+        await Host.Services.Session.RefreshAsync();
+        DeploymentRecord? latest = await Host.Services.Catalog.FindLatestAsync(Shop, "last");
+        Assert.Equal(DeploymentState.Paused, latest?.State);
+        Assert.Same(latest, await Host.Services.Catalog.FindLatestAsync(Shop, "last"));
     }
 
     [Fact]

@@ -93,14 +93,14 @@ internal sealed class ProgramCatalog(StoreSession session, TenantRegistry tenant
     public async ValueTask<DeploymentRecord?> FindLatestAsync(string tenant, string name)
     {
         TenantView view = await tenants.GetViewAsync(tenant).ConfigureAwait(false);
-        if (view.Deployments.TryGetValue(name, out DeploymentRecord? known))
+        if ((view.Deployments.GetValueOrDefault(name) ?? view.Further?.GetValueOrDefault(name)) is { } known)
             return known;
         // A first version can be called before its announcement has arrived.
         ProgramStore store = await session.GetAsync().ConfigureAwait(false);
         DeploymentRecord? found = await store.Deployments.FindAsync(tenant, name).ConfigureAwait(false);
         if (found is not null && view.HasAllDeployments)
             tenants[tenant].Invalidate();
-        return found;
+        return found is null ? null : view.Further?.GetOrAdd(name, found with { Schedules = null }) ?? found;
     }
 
     public async Task<Deployment> DescribeAsync(DeploymentRecord record)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Pauses;
 using Iridium.Actors.Features.Secrets;
@@ -8,7 +9,7 @@ namespace Iridium.Actors.Engine.Store;
 /// <remarks>Each change of these facts, except for the usage, advances the store's <see cref="Revisions"/>.</remarks>
 internal sealed record TenantView
 {
-    /// <summary>Bounds the read, and what a node keeps. Further deployments are read at each use.</summary>
+    /// <summary>Bounds the read. Further deployments are read at their first use.</summary>
     public const int MaxDeployments = 256;
 
     /// <summary>Longer handlers are left out, so a view reads a few hundred kilobytes of them at most.</summary>
@@ -22,6 +23,9 @@ internal sealed record TenantView
 
     /// <summary>The latest versions, without their schedules. Handlers that are left out are null.</summary>
     public Dictionary<string, DeploymentRecord> Deployments { get; init; } = [];
+
+    /// <summary>The same for those beyond <see cref="MaxDeployments"/> that have been read since.</summary>
+    public ConcurrentDictionary<string, DeploymentRecord>? Further { get; init; }
 
     /// <summary>The hosts for which it has secrets, as <see cref="SecretTable.ListOfHostAsync"/> takes them.</summary>
     public HashSet<string> SecretHosts { get; init; } = [];
@@ -51,6 +55,7 @@ internal sealed record TenantView
         return view with
         {
             States = states,
+            Further = rows.Rows.Count - states.Count < MaxDeployments ? null : [],
             Deployments = rows
                 .Rows.Where(row => row.Latest is not null)
                 .ToDictionary(row => row.Name, row => row.Latest! with { State = states.GetValueOrDefault(row.Name) }),
