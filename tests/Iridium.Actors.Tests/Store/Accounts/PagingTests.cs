@@ -199,6 +199,28 @@ public sealed class PagingTests : StoreTest
     }
 
     [Fact]
+    public async Task A_long_inbox_is_counted_in_pages()
+    {
+        await CreateAsync("p");
+        long tenant = Database.Scalar("SELECT id FROM iridium_tenant");
+        Database.Execute(
+            $"""
+            {Numbers} INSERT INTO iridium_inbox (tenant, key, kind, target, deployment, position, state)
+            SELECT {tenant}, 'k' || i, 'event', 'p', 'p', i, 'queued' FROM n
+            """
+        );
+
+        List<StoredPortion>[] pages = await new StorageScan(Store.Database, new(1), tenant, Tenant)
+            .ReadAsync(TimeSpan.MaxValue)
+            .ToArrayAsync();
+
+        Assert.Equal(
+            [StorageScan.PageRows, Rows - StorageScan.PageRows],
+            pages.SelectMany(page => page).Where(one => one.Kind == StorageKind.Queued).Select(one => one.Rows)
+        );
+    }
+
+    [Fact]
     public async Task The_usage_of_many_tenants_is_summed()
     {
         await Store.OpenAsync();

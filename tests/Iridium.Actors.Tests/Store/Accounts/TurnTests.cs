@@ -48,6 +48,31 @@ public sealed class TurnTests : StoreTest
     }
 
     [Fact]
+    public async Task All_accounts_of_one_tenant_leave_a_reader_of_SQLite_to_another()
+    {
+        if (TestStore.IsPostgreSql)
+            return;
+        await Store.OpenAsync();
+        using var release = new ManualResetEventSlim();
+        NodeTask[] tasks = [NodeTask.Settings, NodeTask.Housekeeping, NodeTask.Administration];
+        SqlAccount[] accounts = ["noisy", .. tasks.Select(task => SqlAccount.For(task, "noisy"))];
+        Task[] flood =
+        [
+            .. accounts
+                .Concat(accounts)
+                .Select(account =>
+                    Store.Database.ReadAsync(account, _ => ValueTask.FromResult(release.Wait(TestNode.Patience)))
+                ),
+        ];
+
+        await Store.Database.FindAsync<long>("quiet", $"SELECT 1");
+
+        Assert.DoesNotContain(flood, one => one.IsCompleted);
+        release.Set();
+        await Task.WhenAll(flood);
+    }
+
+    [Fact]
     public async Task A_lease_and_a_shared_transaction_wait_for_no_turn()
     {
         await _database.OpenAsync();

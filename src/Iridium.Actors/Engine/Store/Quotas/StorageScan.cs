@@ -73,11 +73,11 @@ internal sealed class StorageScan(SqlDatabase database, FairSemaphore<string> pe
     {
         var periods = new Periods(period.Ticks, within);
         yield return await MeasureAsync(read => MeasureSharedAsync(read, periods)).ConfigureAwait(false);
-        foreach (StoreTable table in StoreTable.All.Where(table => table.IsPaged))
+        foreach (StoreTable table in StoreTable.All.Where(table => table.PagedBy is not null))
         {
-            for (long after = 0; after < long.MaxValue; )
+            for (SqlText? after = SqlText.Empty; after is not null; )
             {
-                long start = after;
+                SqlText start = after;
                 (List<StoredPortion> page, after) = await MeasureAsync(read =>
                         MeasurePageAsync(read, table, periods, start)
                     )
@@ -121,7 +121,7 @@ internal sealed class StorageScan(SqlDatabase database, FairSemaphore<string> pe
     private async ValueTask<List<StoredPortion>> MeasureSharedAsync(SqlTransaction transaction, Periods periods)
     {
         List<SqlQuery<StoredPortion>> sums = [Add(SumBlobs())];
-        foreach (StoreTable table in StoreTable.All.Where(table => table is { IsPartOfProgram: false, IsPaged: false }))
+        foreach (StoreTable table in StoreTable.All.Where(table => table is { IsPartOfProgram: false, PagedBy: null }))
             sums.Add(Add(Sum(table, table.Deployment, periods, SqlText.Empty)));
         await transaction.FlushAsync();
         return [.. sums.SelectMany(sum => sum.Rows)];
@@ -129,26 +129,33 @@ internal sealed class StorageScan(SqlDatabase database, FairSemaphore<string> pe
         SqlQuery<StoredPortion> Add(SqlText sum) => transaction.Add(sum, row => Read(row, row.TextOrNull("cause")));
     }
 
-    /// <returns>The portions, and the number up to which they reach.</returns>
-    private async ValueTask<(List<StoredPortion>, long)> MeasurePageAsync(
+    /// <returns>The portions, and the condition that a row is after them, if more may follow.</returns>
+    private async ValueTask<(List<StoredPortion>, SqlText?)> MeasurePageAsync(
         SqlTransaction transaction,
         StoreTable table,
         Periods periods,
-        long after
+        SqlText after
     )
     {
-        SqlText numbers = $"SELECT number FROM {SqlText.Raw(table.Name)} WHERE tenant = {tenant} AND number > {after}";
-        long? last = await transaction.FindAsync<long?>($"{numbers} ORDER BY number LIMIT 1 OFFSET {PageRows - 1}");
-        SqlText isInPage = $"AND r.number > {after} AND r.number <= {last ?? long.MaxValue}";
+        SqlText key = SqlText.Raw($"r.{table.PagedBy}");
+        SqlText keys = $"SELECT {key} AS id FROM {SqlText.Raw(table.Name)} r WHERE r.tenant = {tenant} {after}";
+        List<SqlText> ends = await transaction.QueryAsync(
+            $"{keys} ORDER BY {key} LIMIT 1 OFFSET {PageRows - 1}",
+            KeyOf
+        );
+        SqlText isInPage = ends is [var end] ? (SqlText)$"{after} AND {key} <= {end}" : after;
         List<StoredPortion> page = await transaction.QueryAsync(Sum(table, table.Deployment, periods, isInPage), row =>
             Read(row, row.TextOrNull("cause"))
         );
         // Rows that count for nothing have still cost time.
-        if (last is not null)
+        if (ends is not [])
             page.Add(
                 new StoredPortion(StorageKind.State, null, null, null, Bytes: 0, PageRows - page.Sum(one => one.Rows))
             );
-        return (page, last ?? long.MaxValue);
+        return (page, ends is [] ? null : (SqlText)$"AND {key} > {ends[0]}");
+
+        SqlText KeyOf(SqlRow row) =>
+            table.PagedBy is "key" ? (SqlText)$"{row.Text("id")}" : (SqlText)$"{row.Long("id")}";
     }
 
     /// <returns>The portions, and the last program's name if more may follow.</returns>

@@ -66,6 +66,9 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     /// <summary>How many reads of accounts run at once, and how many of their writes are in flight.</summary>
     protected virtual int Turns => 2;
 
+    /// <summary>Further turns for reads, which do not raise an account's share.</summary>
+    protected virtual int SpareReads => 0;
+
     public static SqlDatabase Create(
         StoreLocation location,
         ILogger logger,
@@ -316,16 +319,17 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
         + "Restore a backup, choose another location, or delete the store if you no longer need its programs.";
 
     /// <summary>
-    /// Waits for an account's turn. An account gets half of the turns, so that its slow transactions leave room for
-    /// those of others.
+    /// Waits for an account's turn. An account gets at most half of the turns, so that its slow transactions leave room
+    /// for those of others.
     /// </summary>
     private async ValueTask<FairSemaphore<object>.Permit?> TakeTurnAsync(SqlAccount account, bool isWrite)
     {
         if (!account.TakesTurns)
             return null;
         FairSemaphore<object> turns;
+        int count = isWrite ? Turns : Turns + SpareReads;
         lock (_gate)
-            turns = (isWrite ? ref _writes : ref _reads) ??= new(Turns, Math.Max(1, Turns / 2));
+            turns = (isWrite ? ref _writes : ref _reads) ??= new(count, Math.Max(1, Turns / 2));
         using var late = new CancellationTokenSource(Timeout, Environment.Time);
         return await TranslateErrorsAsync(turns.TakeAsync(account.Owner, late.Token).AsTask()).ConfigureAwait(false);
     }

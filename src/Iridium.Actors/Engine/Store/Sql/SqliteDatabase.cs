@@ -27,8 +27,11 @@ internal sealed class SqliteDatabase : SqlDatabase
     {
         _reserve = location.IsInMemory ? null : new DiskReserve(location.Target);
         _writer = new SqliteWorkers(this, 1, Connect);
-        _readers = location.IsInMemory ? _writer : new SqliteWorkers(this, Turns, Connect);
+        _readers = location.IsInMemory ? _writer : new SqliteWorkers(this, Turns + SpareReads, Connect);
     }
+
+    /// <summary>With those of <see cref="SqlAccount.For"/>, a tenant has four accounts. One reader is left.</summary>
+    protected override int SpareReads => 3;
 
     public override bool IsRejection(Exception? cause) =>
         cause

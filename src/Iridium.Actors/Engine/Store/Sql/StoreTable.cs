@@ -125,7 +125,7 @@ internal sealed partial record StoreTable(string Name, string Size)
         // An event's runs can only be removed with it, so they count as a part of it.
         new("iridium_event", $"300 + #id + #type + #source + 2 * #subject + #data + {RunsOfEvent}")
         {
-            IsPaged = true,
+            PagedBy = "number",
             IsQueued = HasQueuedRun,
             IsLog = "TRUE",
             IsCounted = "@data IS NOT NULL",
@@ -143,7 +143,7 @@ internal sealed partial record StoreTable(string Name, string Size)
             """
         )
         {
-            IsPaged = true,
+            PagedBy = "number",
             IsCounted = "@event IS NULL OR @packed_instance IS NOT NULL",
             IsLog = "@event IS NULL",
             History = ("@ended_at IS NOT NULL AND @status <> 'failed'", "@started_at"),
@@ -158,6 +158,7 @@ internal sealed partial record StoreTable(string Name, string Size)
             "200 + 2 * (#key + #target + #subject_target + #awaits) + #function + #reason + #arguments"
         )
         {
+            PagedBy = "key",
             IsCounted = "@kind <> 'health'",
             IsQueued = "@kind = 'event'",
             Deployment = "@deployment",
@@ -189,8 +190,8 @@ internal sealed partial record StoreTable(string Name, string Size)
     /// <summary>Whether its column <c>tenant</c> has the name instead of the id.</summary>
     public bool HasTenantName { get; init; }
 
-    /// <summary>Whether a tenant can have millions of rows, which are counted in pages of their numbers.</summary>
-    public bool IsPaged { get; init; }
+    /// <summary>If a tenant can have millions of rows: the key by which they are counted in pages.</summary>
+    public string? PagedBy { get; init; }
 
     /// <summary>
     /// Whether its rows are counted with their program, become history with it, and are purged after it.
