@@ -72,4 +72,35 @@ public sealed class ErasureRuleTests : EventTest
 
         Assert.Empty(Database.Search("lovelace").Except(ColumnsByRule["keeps"]));
     }
+
+    [Fact]
+    public async Task Of_another_programs_sends_to_a_subject_only_those_that_wait_stay()
+    {
+        var time = await RestartWithClockAsync();
+        await DeployAsync("crm", HandlerOf("copy", ", per='subject'") + "def take(text): note(text)");
+        const string Sender = """
+            @on("plan", per="subject")
+            def plan(event):
+                for delay in 2, 3600: send(instance("crm", "ada").take, "sent", after=delay)
+            """;
+        await DeployAsync("app", Sender);
+        await PublishAsync("plan", subject: "bob");
+        await TestNode.Until(() => Database.Count("iridium_run WHERE target = 'crm/ada'") == 2);
+        time.Advance(TimeSpan.FromSeconds(3));
+        await NotesAsync("sent");
+        await TestNode.Until(() =>
+            Database.Count("iridium_run WHERE target = 'crm/ada' AND status = 'succeeded'") == 1
+        );
+
+        await Client.EraseSubjectAsync("ada");
+
+        Assert.Equal(1, Database.Count("iridium_run WHERE target = 'crm/ada'"));
+        Assert.Equal(1, Database.Count("iridium_run WHERE target = 'crm/ada' AND ended_at IS NULL"));
+        Assert.Empty(
+            Database
+                .Search("crm/ada")
+                .Where(column => column.StartsWith("iridium_run.", StringComparison.Ordinal))
+                .Except(ColumnsByRule["keeps"])
+        );
+    }
 }

@@ -17,6 +17,8 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
 
     private const string Reason = "Its subject was erased.";
 
+    private static readonly SqlText Status = Db.Unindexed("status");
+
     private readonly SqlText _tenant = TenantTable.IdOf(tenant);
 
     /// <summary>The runs whose instances are gone, in the latest transaction and in the latest committed one.</summary>
@@ -158,11 +160,12 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
         if ((await FindSendersAsync(transaction, current.Targets)).Except(senders).Any())
             return (0, true);
         // A redelivery of another program's send would otherwise create the instance again, with the erased arguments.
-        transaction.Add(
-            $"DELETE {SendsTo(current.Targets)} AND status IN ('failed', 'retried', 'dismissed', 'cancelled')"
-        );
+        SqlText ended = $"{IsSendTo(current.Targets)} AND {Status} NOT IN ('queued', 'running', 'waiting')";
+        bool hasMoreSends = await transaction.DeletePageAsync("iridium_run", ended);
         foreach (LockedProgram sender in locked.ExceptBy(expected.Instances, program => program.Instance))
             RunRepairs.Release(transaction, sender.Record);
+        if (hasMoreSends)
+            return (0, true);
         _reached = runs;
         if (runs.End is not null)
             return (0, true);
@@ -205,14 +208,13 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
     /// <summary>Returns the programs that have a failed send to one of some names.</summary>
     private ValueTask<List<long>> FindSendersAsync(SqlTransaction transaction, string[] targets) =>
         transaction.QueryAsync<long>(
-            $"SELECT DISTINCT instance {SendsTo(targets)} AND status = 'failed' AND +instance IS NOT NULL"
+            $"""
+            SELECT DISTINCT instance FROM iridium_run {Db.Index("iridium_run_target")}
+            WHERE {IsSendTo(targets)} AND {Status} = 'failed' AND +instance IS NOT NULL
+            """
         );
 
-    private SqlText SendsTo(string[] targets) =>
-        $"""
-            FROM iridium_run {Db.Index("iridium_run_status")}
-            WHERE tenant = {_tenant} AND status <> 'succeeded' AND target IN ({ListOf(targets)})
-            """;
+    private SqlText IsSendTo(string[] targets) => $"tenant = {_tenant} AND target IN ({ListOf(targets)})";
 
     /// <remarks>SQL has no empty list, and no program has an empty name.</remarks>
     private static SqlText ListOf(string[] names) =>

@@ -709,6 +709,8 @@ CREATE INDEX iridium_run_deployment_status ON iridium_run (tenant, deployment, s
 CREATE INDEX iridium_run_event ON iridium_run (tenant, event, number);
 -- The calls, timers and sends of a subject.
 CREATE INDEX iridium_run_subject ON iridium_run (tenant, subject, number) WHERE subject IS NOT NULL;
+-- The sends to a program.
+CREATE INDEX iridium_run_target ON iridium_run (tenant, target) WHERE target IS NOT NULL;
 -- The runs that a program's end cancels, or that its deletion changes.
 CREATE INDEX iridium_run_instance ON iridium_run (tenant, instance) WHERE instance IS NOT NULL;
 -- The short runs of a node that has lost its lease, and those of all nodes.
