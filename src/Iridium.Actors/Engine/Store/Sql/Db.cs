@@ -59,9 +59,6 @@ internal static class Db
     /// <summary>Has SQLite search a table by an index.</summary>
     public static SqlText Index(string name) => $"{{index {SqlText.Raw(name)}}}";
 
-    /// <summary>Returns the bytes of a text column.</summary>
-    public static SqlText Utf8(string column) => $"{{utf8 {SqlText.Raw(column)}}}";
-
     /// <summary>Returns a part of a condition that matters only if two transactions can write at once.</summary>
     public static SqlText IfConcurrent(SqlText part) => $"{{if_concurrent {part}}}";
 

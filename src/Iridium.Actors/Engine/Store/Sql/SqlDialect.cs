@@ -35,7 +35,6 @@ internal sealed partial class SqlDialect
             "SELECT name FROM sqlite_master WHERE type = 'table'",
             "SELECT CAST(tablename AS TEXT) AS name FROM pg_tables WHERE schemaname = ANY(current_schemas(false))"
         ),
-        ("utf8", "CAST(@ AS BLOB)", "convert_to(@, 'UTF8')"),
     ];
 
     private SqlDialect(string name) => Name = name;
