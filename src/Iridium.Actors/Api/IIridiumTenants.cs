@@ -223,7 +223,7 @@ public sealed record TenantLimits
     }
 }
 
-/// <summary>What a tenant has used. The replay that recovers a program is not counted.</summary>
+/// <summary>What a tenant has used. A replay counts only if the tenant's worker has exceeded a limit.</summary>
 public sealed record TenantUsage
 {
     /// <summary>The number of named programs that exist.</summary>

@@ -63,17 +63,20 @@ public sealed class UsageSampleTests : StoreTest
     }
 
     [Fact]
-    public async Task Ever_new_names_are_merged_without_changing_the_totals()
+    public async Task Ever_new_names_are_merged_without_changing_the_totals_or_hiding_a_costly_one()
     {
         const int Count = UsageSamples.MaxUsageRows + 1;
         await SweepAsync(Now);
         await Task.WhenAll(
-            Enumerable.Range(0, Count).Select(n => Store.Tenants.AddUsageAsync(Tenant, new($"d{n}", 1, 2)))
+            Enumerable.Range(0, Count).Select(n => Store.Tenants.AddUsageAsync(Tenant, new($"d{n}", 1, n)))
         );
 
         await SweepAsync(Now + Minute);
 
-        Assert.Equal([new DeploymentUsage("", Count, 2 * Count)], await Store.Tenants.ListUsageAsync(Tenant));
+        IReadOnlyList<DeploymentUsage> rows = await Store.Tenants.ListUsageAsync(Tenant);
+        Assert.InRange(rows.Count, 1, UsageSamples.MaxUsageRows * 2 / 3);
+        Assert.Equal((Count, Count * (Count - 1) / 2), (rows.Sum(row => row.Calls), rows.Sum(row => row.Fuel)));
+        Assert.Contains(new DeploymentUsage($"d{Count - 1}", 1, Count - 1), rows);
     }
 
     private Task<UsageHistory> ReadAsync(string? tenant, TimeSpan interval, DateTimeOffset now) =>

@@ -1,3 +1,5 @@
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Workers;
 using Iridium.Actors.Tests.Workers;
 using Iridium.Runtime.Backtests;
 
@@ -83,6 +85,72 @@ public sealed class UsageTests
         await TestNode.Until(async () => await FuelAsync(tenant, "p") == before);
     }
 
+    [Theory, InlineData("ping"), InlineData("mark")]
+    public async Task A_program_that_a_deletion_fences_is_billed_for_all_its_calls(string fenced)
+    {
+        await using TestNode node = await WorkerNode.StartAsync(WithoutSnapshots);
+        ProgramHandle program = await node.DeployAsync(
+            "p",
+            $"from iridium import label\n{Source}\ndef mark(): label(usage='in this commit')"
+        );
+        ProgramStore store = node.Services.Session.Store!;
+        await program.Call("ping");
+        await program.Call("work");
+        long before = (await node.Tenants.GetAsync(ProgramId.DefaultTenant))!.Usage.Fuel;
+        await store.Deletions.DeleteProgramAsync((await store.FindProgramAsync(program.Id))!);
+
+        await Record.ExceptionAsync(() => program.Call(fenced));
+
+        await TestNode.Until(async () =>
+            (await store.Tenants.FindAsync(ProgramId.DefaultTenant))!.Usage.Fuel >= before
+        );
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_replay_is_billed_only_if_the_tenant_has_ended_its_worker(bool isOverLimit)
+    {
+        await using TestNode node = await WorkerNode.StartAsync(WithoutSnapshots);
+        Worker? latest = null;
+        node.Tamper(
+            (worker, answer) =>
+            {
+                latest = worker;
+                return WorkerNode.Encode(answer);
+            }
+        );
+        ProgramHandle program = await node.DeployIsolatedAsync("p", Source);
+        await program.Call("ping");
+        await program.Call("work");
+        long before = await ReadAsync();
+
+        node.Services.Workers.Fail(
+            latest!,
+            "the test has ended it",
+            isOverLimit ? WorkerEnd.OverLimit : WorkerEnd.Killed
+        );
+        await program.Call("ping");
+
+        await TestNode.Until(async () => await ReadAsync() - before > Work == isOverLimit);
+
+        async Task<long> ReadAsync() => (await node.Tenants.GetAsync(WorkerNode.Tenant))!.Usage.Fuel;
+    }
+
+    [Fact]
+    public async Task A_hash_of_one_input_has_the_price_of_software()
+    {
+        await using TestTenant tenant = await TestTenant.CreateAsync();
+        const string Hashing = """
+            import hashlib
+            data = bytes(200_000)
+            def work():
+                for _ in range(70): hashlib.sha256(data).digest()
+            """;
+
+        await (await tenant.DeployAsync("p", Hashing)).Call("work");
+
+        Assert.InRange(await FuelAsync(tenant, "p"), Work, long.MaxValue);
+    }
+
     [Fact]
     public async Task The_history_that_a_backtest_reads_counts_toward_its_tenants_memory()
     {
@@ -114,6 +182,10 @@ public sealed class UsageTests
 
         Assert.InRange(reserved, 900_000, long.MaxValue);
     }
+
+    /// <summary>A snapshot would record the usage, and shorten the replay.</summary>
+    private static void WithoutSnapshots(IridiumOptions options) =>
+        options.Store.SnapshotInterval = TimeSpan.FromHours(1);
 
     private static async Task<long> FuelAsync(TestTenant tenant, string deployment) =>
         (await tenant.DescribeAsync())

@@ -26,6 +26,27 @@ public sealed class LostWorkerTests
         Assert.Empty(fates);
     }
 
+    [Theory]
+    [InlineData("Dedicated", "OverLimit", 10_000_000)]
+    [InlineData("Dedicated", "Killed", 0)]
+    [InlineData("Shared", "OverLimit", 0)]
+    public void The_request_that_ends_its_tenants_own_worker_pays_for_its_CPU_time(string kind, string end, long fuel)
+    {
+        var worker = new Worker(1 << 20) { Key = Key with { Kind = Enum.Parse<IsolationKind>(kind) } };
+        worker.Connect(new Silent(), new WorkerReady("", null));
+        List<long> billed = [];
+        for (int count = 0; count < 2; count++)
+            worker.Send("acme", new Examine(Blob.Of(new byte[1])), (answer, _) => billed.Add(answer.Fuel));
+        var watch = new WorkerWatch(TimeSpan.FromSeconds(30));
+        foreach (int seconds in (int[])[5, 7])
+            watch.Inspect(Key.Role, Key.HeapBytes, worker.ReadLoad(), TimeSpan.FromSeconds(seconds), privateBytes: 0);
+        worker.Running = watch.Running;
+
+        worker.End("the test has ended it", Enum.Parse<WorkerEnd>(end));
+
+        Assert.Equal([fuel, 0], billed);
+    }
+
     [Fact]
     public async Task A_node_is_not_ready_while_it_cannot_start_workers()
     {
@@ -55,6 +76,15 @@ public sealed class LostWorkerTests
         Assert.Equal("its files are gone", pool.StartProblem);
         Assert.Null(pool.FindObjection(ready, pool.FailedStarts));
         Assert.Null(pool.StartProblem);
+    }
+
+    private sealed class Silent : IWorkerTransport
+    {
+        public bool IsFull => false;
+
+        public void Send(WorkerMessage message) { }
+
+        public void Flush(bool isUrgent) { }
     }
 
     /// <summary>Ends its worker at a request, as long as fates are left.</summary>

@@ -659,6 +659,8 @@ internal sealed class ActivationMachine
             Coverage.Reach(RareBranch.WorkerLostWhilePassivating);
             return;
         }
+        if (lost.IsBilled)
+            _row.BillReplay();
         if (_activation.IsNamed && _work.IsAtRest && _row.IsClaimed && !_row.IsChanged)
         {
             Coverage.Reach(RareBranch.WorkerLostAtRest);
@@ -719,7 +721,9 @@ internal sealed class ActivationMachine
         _steps.Close();
         _callers.EndStep(handled: 0);
         _commits.Close();
-        _host.RecordUsage(_row.Close(isFinal: _isDiscarded));
+        (DeploymentUsage own, DeploymentUsage extra) = _row.Close();
+        _host.RecordUsage(own, onlyIfDeleted: !_isDiscarded);
+        _host.RecordUsage(extra, onlyIfDeleted: false);
         _host.Close();
     }
 }

@@ -29,7 +29,8 @@ internal interface IActivationHost
     void Distrust(string reason);
 
     /// <summary>Writes usage that no commit has.</summary>
-    void RecordUsage(DeploymentUsage used);
+    /// <param name="onlyIfDeleted">Whether the program's next activation would count it.</param>
+    void RecordUsage(DeploymentUsage used, bool onlyIfDeleted);
 
     /// <summary>Closes the program in its worker. Its calls continue, and it keeps its share of the memory.</summary>
     void LeaveSeat();

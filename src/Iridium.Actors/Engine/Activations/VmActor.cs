@@ -345,7 +345,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     void IActivationClock.SetAlarm(DateTimeOffset time) => _parts.Alarm.Set(time);
 
-    void IActivationHost.RecordUsage(DeploymentUsage used) => _parts.Storage.RecordUsage(used, mayCreate: false);
+    void IActivationHost.RecordUsage(DeploymentUsage used, bool onlyIfDeleted) =>
+        _ = onlyIfDeleted ? _parts.Storage.RecordIfDeletedAsync(used) : _parts.Storage.RecordAsync(used);
 
     void IActivationHost.LeaveSeat()
     {

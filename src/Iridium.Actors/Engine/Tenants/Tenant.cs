@@ -12,9 +12,6 @@ namespace Iridium.Actors.Engine.Tenants;
 /// </summary>
 internal sealed class Tenant
 {
-    /// <summary>The CPU time that a unit of fuel buys, in seconds. Honest work takes a small fraction of it.</summary>
-    private const double SecondsPerFuel = 200e-9;
-
     /// <summary>A run's row costs more than the commit of a short call; see the benchmark <c>instances</c>.</summary>
     public const int RunsPerSecond = 20;
 
@@ -247,7 +244,7 @@ internal sealed class Tenant
     }
 
     /// <summary>Charges CPU time that the node spends on the tenant's events to its fuel per second.</summary>
-    public void Pay(TimeSpan work) => FuelRate?.Spend(work.TotalSeconds / SecondsPerFuel);
+    public void Pay(TimeSpan work) => FuelRate?.Spend(work.TotalSeconds / Worker.SecondsPerFuel);
 
     /// <summary>Like <see cref="Pay"/>, but first waits until the fuel that is owed now has been paid off.</summary>
     /// <remarks>
@@ -386,7 +383,7 @@ internal sealed class Tenant
         FuelRate = Limits.MaxFuelPerSecond is { } fuel ? new TokenBucket(fuel, fuel, Environment.Time) : null;
         CpuRate = FuelRate is null
             ? null
-            : new TokenBucket(Math.Max(0.1, FuelRate.Rate * SecondsPerFuel), burst: 10, Environment.Time);
+            : new TokenBucket(Math.Max(0.1, FuelRate.Rate * Worker.SecondsPerFuel), burst: 10, Environment.Time);
         Memory.Limit = Limits.MaxMemoryBytes ?? long.MaxValue;
         ProgramLimits = ProgramLimitsOf(configured);
         _configured = configured;

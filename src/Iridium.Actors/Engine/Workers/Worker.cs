@@ -47,6 +47,9 @@ internal sealed record WorkerLost(string Reason, bool HadStarted, bool WasRunnin
     : WorkerResponse
 {
     public WorkerEnd End { get; init; }
+
+    /// <summary>Whether a tenant has ended its own worker, and so pays for the work that is lost.</summary>
+    public bool IsBilled { get; init; }
 }
 
 /// <summary>Receives the answer to a request. It must not block.</summary>
@@ -77,6 +80,9 @@ internal sealed class Worker(int maxFrameBytes)
 {
     /// <summary>Smaller answers are accounted for by their programs' reservations.</summary>
     public const int LargeFrameBytes = 64 << 10;
+
+    /// <summary>The CPU time that a unit of fuel buys, in seconds. Honest work takes a small fraction of it.</summary>
+    public const double SecondsPerFuel = 200e-9;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<long, Pending> _sent = [];
@@ -116,6 +122,9 @@ internal sealed class Worker(int maxFrameBytes)
 
     /// <summary>The CPU time that it has used since it became ready, as the node has last measured it.</summary>
     public TimeSpan CpuTime { get; set; }
+
+    /// <inheritdoc cref="WorkerWatch.Running"/>
+    public (long Id, TimeSpan CpuTime) Running { get; set; }
 
     public int MaxFrameBytes => maxFrameBytes;
 
@@ -236,7 +245,8 @@ internal sealed class Worker(int maxFrameBytes)
     /// <returns>False if it had ended already.</returns>
     public bool End(string reason, WorkerEnd end = WorkerEnd.Fault)
     {
-        var lost = new WorkerLost(reason, HadStarted: Ready.IsCompleted) { End = end };
+        bool isBilled = end == WorkerEnd.OverLimit && Key?.Kind == IsolationKind.Dedicated;
+        var lost = new WorkerLost(reason, HadStarted: Ready.IsCompleted) { End = end, IsBilled = isBilled };
         Pending[] sent;
         Pending[] waiting;
         lock (_lock)
@@ -249,7 +259,11 @@ internal sealed class Worker(int maxFrameBytes)
             _waiting.Clear();
         }
         foreach (Pending pending in sent)
-            pending.Handler!(lost with { WasRunning = true, WasAlone = pending.IsAlone }, null);
+        {
+            double seconds = isBilled && pending.Message.Id == Running.Id ? Running.CpuTime.TotalSeconds : 0;
+            long fuel = (long)Math.Round(seconds / SecondsPerFuel);
+            pending.Handler!(lost with { WasRunning = true, WasAlone = pending.IsAlone, Fuel = fuel }, null);
+        }
         foreach (Pending pending in waiting)
             pending.Handler?.Invoke(lost, null);
         return true;

@@ -240,6 +240,8 @@ internal sealed class WorkerActor : ReceiveActor
         Worker.CpuTime = cpu - _cpuWhenReady.Value;
         Worker.PrivateBytes = bytes;
         WorkerRole role = Worker.Key?.Role ?? WorkerRole.Programs;
-        return _watch.Inspect(role, _start.Settings.HeapBytes, load, Worker.CpuTime, Worker.PrivateBytes);
+        string? reason = _watch.Inspect(role, _start.Settings.HeapBytes, load, Worker.CpuTime, Worker.PrivateBytes);
+        Worker.Running = _watch.Running;
+        return reason;
     }
 }

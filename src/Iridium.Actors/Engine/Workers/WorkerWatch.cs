@@ -41,6 +41,9 @@ internal sealed class WorkerWatch(TimeSpan deadline)
     /// <summary>Whether it must be ended for its memory, or for the CPU time of a request.</summary>
     public bool IsOverLimit { get; private set; }
 
+    /// <summary>The oldest request at the latest inspection, and the CPU time since it was first seen.</summary>
+    public (long Id, TimeSpan CpuTime) Running => (_watched.Oldest, _lastCpu - _cpuAtStart);
+
     /// <summary>Call it once per <see cref="Interval"/> while the worker is starting.</summary>
     /// <returns>Why it must be ended; null if it may continue.</returns>
     public string? InspectStart()

@@ -256,7 +256,7 @@ internal sealed class Deployer(
     {
         if (candidate.Previous is null && candidate.Template.ProgramKind != ProgramKind.Service)
             return plan;
-        TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
+        TenantTools tools = await node.ToolsOfAsync(tenant, name).ConfigureAwait(false);
         var request = new FindUndefinedNames(candidate.Image, candidate.Previous?.Image);
         NamesFound found = await tools.AskAsync<NamesFound>(request, cancellationToken).ConfigureAwait(false);
         IEnumerable<string> names = found.Errors.Select(error =>
@@ -286,7 +286,7 @@ internal sealed class Deployer(
 
     private async Task<ImageSummary> ExamineAsync(Blob image)
     {
-        TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
+        TenantTools tools = await node.ToolsOfAsync(tenant, name).ConfigureAwait(false);
         return (await tools.AskAsync<Examined>(new Examine(image), cancellationToken).ConfigureAwait(false)).Summary;
     }
 
@@ -319,7 +319,7 @@ internal sealed class Deployer(
             : await LoadPreviousAsync(current, image, summary).ConfigureAwait(false);
         model ??= previous?.Template ?? new Template { Kind = (int)ProgramKind.Service };
         Template? chooser = rolledBackTo > 0 ? model : previous?.Template;
-        TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
+        TenantTools tools = await node.ToolsOfAsync(tenant, name).ConfigureAwait(false);
         summary = await new SettingChooser(name, options.Settings, tools, cancellationToken)
             .ApplyAsync(blob, summary, kept: chooser?.ParsedSettings ?? [])
             .ConfigureAwait(false);
@@ -379,7 +379,7 @@ internal sealed class Deployer(
     {
         if (candidate.Previous?.Image is not { } previous || candidate.Template.RolledBackTo > 0)
             return null;
-        TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
+        TenantTools tools = await node.ToolsOfAsync(tenant, name).ConfigureAwait(false);
         var request = new CompareMeanings(candidate.Image, previous, IncludesDoubts: !options.AllowFailures);
         var compared = await tools.AskAsync<MeaningsCompared>(request, cancellationToken).ConfigureAwait(false);
         if (compared.Changes.IsEmpty)

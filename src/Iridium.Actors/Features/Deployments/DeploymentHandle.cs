@@ -370,7 +370,7 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         where T : WorkerResponse
     {
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
-        TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
+        TenantTools tools = await node.ToolsOfAsync(tenant, name).ConfigureAwait(false);
         return await tools.AskAsync<T>(PrepareAsync, cancellationToken).ConfigureAwait(false);
 
         async Task<WorkerRequest> PrepareAsync() =>

@@ -45,6 +45,7 @@ internal sealed class CatalogRow(
     };
     private long _meteredCalls = activation.Record.State.Calls;
     private long _meteredFuel = activation.Record.State.Fuel;
+    private long _snapshotFuel = activation.Record.State.Fuel;
     private long _stateWrittenAt;
     private IReadOnlyList<ReadOnlyMemory<byte>>? _originBlobs;
     private FailureTally? _failures;
@@ -187,6 +188,9 @@ internal sealed class CatalogRow(
         AddUnrecorded(0, fuel);
         Telemetry.RecordFuel(activation.Id.Tenant, fuel);
     }
+
+    /// <summary>Bills the work since the latest snapshot once more, because the next activation repeats it.</summary>
+    public void BillReplay() => Bill(activation.IsNamed ? Math.Max(0, _meteredFuel - _snapshotFuel) : 0);
 
     /// <summary>Records the end of the replay.</summary>
     public void WentLive(StepNotice.WentLive reached)
@@ -339,6 +343,8 @@ internal sealed class CatalogRow(
             commit = commit with { IsFromDeployment = activation.Template.Module.Length == 0 };
         if (kind == CommitKind.Create && activation.Template.Module.Length > 0)
             commit = commit with { IsStarted = true };
+        if (taken.Snapshot is not null)
+            _snapshotFuel = _meteredFuel;
         // The point before an upgrade is kept for a restore, as a failure is for the debugger.
         if (taken.Snapshot is not null && (_hasFailedSinceSnapshot || _originBlobs is not null))
         {
@@ -394,13 +400,12 @@ internal sealed class CatalogRow(
     }
 
     /// <summary>Withdraws the usage that was not committed.</summary>
-    /// <param name="isFinal">Whether no other activation follows, which would count the program's work.</param>
-    /// <returns>The usage that would otherwise be lost.</returns>
-    public DeploymentUsage Close(bool isFinal)
+    /// <returns>The program's own work, which a replay would count, and the rest, which nothing else would.</returns>
+    public (DeploymentUsage Own, DeploymentUsage Extra) Close()
     {
         (long calls, long fuel) = (_meteredCalls - _state.Calls, _meteredFuel - _state.Fuel);
         AddUnrecorded(-calls, -fuel - _extraFuel);
-        return new(activation.Template.Deployment, isFinal ? calls : 0, (isFinal ? fuel : 0) + _extraFuel);
+        return (new(activation.Template.Deployment, calls, fuel), new(activation.Template.Deployment, 0, _extraFuel));
     }
 
     private static StoredResult[] ResultsOf(RuntimeCommit taken, TimeSpan retention) =>

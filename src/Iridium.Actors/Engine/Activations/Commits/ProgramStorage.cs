@@ -112,6 +112,8 @@ internal sealed class ProgramStorage(
             // A first commit is fenced if the program's deployment has been deleted or replaced.
             if (outcome == CommitOutcome.Fenced && commit.Kind != CommitKind.Append)
                 activation.Tenant.Invalidate();
+            if (outcome == CommitOutcome.Fenced)
+                _ = RecordIfDeletedAsync(new(commit.Program.Origin.Deployment, commit.UsedCalls, commit.UsedFuel));
             return outcome;
         }
         catch (Exception)
@@ -126,7 +128,7 @@ internal sealed class ProgramStorage(
     {
         if (activation.IsNamed)
             return session.Store?.CommitAsync(commit) ?? Task.FromResult(CommitOutcome.Fenced);
-        RecordUsage(new("", commit.UsedCalls, commit.UsedFuel), mayCreate: true);
+        _ = RecordAsync(new("", commit.UsedCalls, commit.UsedFuel), mayCreate: true);
         return Task.FromResult(CommitOutcome.Committed);
     }
 
@@ -154,9 +156,21 @@ internal sealed class ProgramStorage(
 
     /// <inheritdoc cref="Tenant.RecordUsageAsync"/>
     /// <remarks>A prompt is the operator's.</remarks>
-    public void RecordUsage(DeploymentUsage used, bool mayCreate)
+    public Task RecordAsync(DeploymentUsage used, bool mayCreate = false) =>
+        activation.Template.ProgramKind == ProgramKind.Interactive
+            ? Task.CompletedTask
+            : activation.Tenant.RecordUsageAsync(used, mayCreate);
+
+    /// <summary>Records work that a replay would count, if the program is gone and so has none.</summary>
+    /// <remarks>Without its lease, the node cannot tell whether another has replayed it before the deletion.</remarks>
+    public async Task RecordIfDeletedAsync(DeploymentUsage used)
     {
-        if (activation.Template.ProgramKind != ProgramKind.Interactive)
-            _ = activation.Tenant.RecordUsageAsync(used, mayCreate);
+        bool hadRow = activation is { IsNamed: true, IsStored: true };
+        if (used is { Calls: 0, Fuel: 0 } || !hadRow || !HasLease || session.Store is not { } store)
+            return;
+        Task<ProgramRecord?> reading = store.FindProgramAsync(activation.Id);
+        await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (reading.IsCompletedSuccessfully && reading.Result?.Instance != Instance)
+            await RecordAsync(used).ConfigureAwait(false);
     }
 }

@@ -192,17 +192,20 @@ internal sealed class UsageSamples(SqlDatabase database)
         return ids;
     }
 
-    /// <summary>Moves the usage of deployments that do not exist to the rest, for tenants with too many rows.</summary>
+    /// <summary>Moves the usage of deployments that do not exist to the rest, if a tenant has too many rows.</summary>
+    /// <remarks>Those with the most fuel stay, or a tenant could hide one by trying cheap new names.</remarks>
     private static async ValueTask MergeDeletedAsync(SqlTransaction transaction, long[] tenants)
     {
         SqlText crowded =
             $"SELECT tenant FROM iridium_usage WHERE tenant IN {tenants} GROUP BY 1 HAVING COUNT(*) > {MaxUsageRows}";
-        foreach (long id in await transaction.QueryAsync(crowded, row => row.Long("tenant")))
+        if (await transaction.FindAsync<long?>($"{crowded} ORDER BY {Db.Random} LIMIT 1") is { } id)
         {
             List<(long Programs, long Calls, long Fuel)> rows = await transaction.QueryAsync(
                 $"""
-                DELETE FROM iridium_usage WHERE tenant = {id} AND deployment <> ''
-                    AND deployment NOT IN (SELECT name FROM iridium_deployment WHERE tenant = {id})
+                DELETE FROM iridium_usage WHERE tenant = {id} AND deployment IN (
+                    SELECT deployment FROM iridium_usage WHERE tenant = {id} AND deployment <> ''
+                        AND deployment NOT IN (SELECT name FROM iridium_deployment WHERE tenant = {id})
+                    GROUP BY 1 ORDER BY SUM(fuel) DESC LIMIT {MaxUsageRows / 2} OFFSET {MaxUsageRows / 2})
                 RETURNING programs, calls, fuel
                 """,
                 row => (row.Long("programs"), row.Long("calls"), row.Long("fuel"))
