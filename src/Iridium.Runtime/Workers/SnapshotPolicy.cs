@@ -22,7 +22,8 @@ internal sealed class SnapshotPolicy(TimeSpan interval, DateTimeOffset start)
     private const double BytesPerSecond = 1 << 20;
 
     /// <summary>One transaction prunes a segment's entries, and one writes its results again after a replay.</summary>
-    private const int MaxSegmentRows = 8192;
+    /// <remarks><see cref="BytesPerSecond"/> goes first, so a large, busy program can exceed it.</remarks>
+    public const int MaxSegmentRows = 8192;
 
     private DateTimeOffset _takenAt = start;
     private long _fuel;
@@ -48,13 +49,11 @@ internal sealed class SnapshotPolicy(TimeSpan interval, DateTimeOffset start)
 
     public bool IsDue(long fuel, long liveBytes, DateTimeOffset now)
     {
-        if (_rows >= MaxSegmentRows)
-            return true;
         long threshold = Math.Min(WorkPerSnapshot * CostOf(liveBytes), MaxReplayCost);
-        if (ReplayCost(fuel) < threshold)
+        bool isLong = _rows >= MaxSegmentRows || _journalCost >= threshold;
+        if (!isLong && ReplayCost(fuel) < threshold)
             return false;
-        TimeSpan pause =
-            TimeSpan.FromSeconds(_bytes / BytesPerSecond) + (_journalCost >= threshold ? TimeSpan.Zero : interval);
+        TimeSpan pause = TimeSpan.FromSeconds(_bytes / BytesPerSecond) + (isLong ? TimeSpan.Zero : interval);
         // A clock that has gone back must not put off snapshots.
         return (now - _takenAt).Duration() >= pause;
     }

@@ -33,6 +33,31 @@ public sealed class ProgramRuntimeTests
     public ProgramRuntimeTests() => _order = _driver.Add("order", Order);
 
     [Fact]
+    public void A_cycle_of_calls_is_found_although_no_more_sends_may_queue()
+    {
+        const string Peer = """
+            import time
+            from iridium import instance
+            def go(): instance("b").back()
+            def back(): time.sleep(20); instance("a").note()
+            def note(): pass
+            """;
+        _driver.Add("a", Peer);
+        _driver.Add("b", Peer);
+        DrivenRequest call = _driver.Call("a", "go");
+        _driver.Run();
+        Invoke send = RuntimeDriver.Invocation("note") with { Mode = CallMode.OneWay };
+        DrivenRequest[] sends = [.. Enumerable.Range(0, 12_001).Select(_ => _driver.Submit("a", send))];
+        _driver.Run();
+        Assert.Null(sends[^1].Response);
+
+        _driver.IsTimeFrozen = false;
+        _driver.Run(until: () => call.Response is not null);
+
+        Assert.Contains("a > b > a", Assert.IsType<Failed>(call.Response).Message);
+    }
+
+    [Fact]
     public void An_accepted_event_starts_before_an_upgrade_that_renames_its_handler()
     {
         _driver.Run();

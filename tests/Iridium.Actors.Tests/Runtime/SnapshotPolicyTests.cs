@@ -28,7 +28,7 @@ public sealed class SnapshotPolicyTests
     }
 
     [Fact]
-    public void A_segment_of_the_largest_program_fits_into_a_transaction()
+    public void Many_rows_end_the_segment_of_a_large_program_as_soon_as_its_byte_rate_allows()
     {
         var policy = new SnapshotPolicy(TimeSpan.Zero, DateTimeOffset.UnixEpoch);
         policy.Snapshot(fuel: 0, bytes: 64 << 20, DateTimeOffset.UnixEpoch);
@@ -36,9 +36,10 @@ public sealed class SnapshotPolicyTests
         for (int entries = 0; entries < 10_000; entries++)
             policy.Entry(bytes: 10);
 
-        Assert.True(policy.IsDue(fuel: 0, liveBytes: 64 << 20, DateTimeOffset.UnixEpoch));
+        Assert.False(policy.IsDue(fuel: 0, liveBytes: 64 << 20, DateTimeOffset.UnixEpoch.AddSeconds(63)));
+        Assert.True(policy.IsDue(fuel: 0, liveBytes: 64 << 20, DateTimeOffset.UnixEpoch.AddSeconds(64)));
         policy.Snapshot(fuel: 0, bytes: 64 << 20, DateTimeOffset.UnixEpoch);
-        Assert.False(policy.IsDue(fuel: 0, liveBytes: 64 << 20, DateTimeOffset.UnixEpoch));
+        Assert.False(policy.IsDue(fuel: 0, liveBytes: 64 << 20, DateTimeOffset.UnixEpoch.AddSeconds(64)));
     }
 
     [Fact]

@@ -68,21 +68,17 @@ internal static class RunRepairs
     /// <summary>Reads a program's open failures, after a commit has written its runs.</summary>
     /// <remarks>
     /// After a program's end, only a redelivery can repair a run. One that it cannot start is dismissed, and the others
-    /// do not hold a successor. Beyond a page, they stay failed until someone dismisses them or replaces the program.
+    /// do not hold a successor. This has no pages, because a run that stayed failed would keep the program forever.
     /// </remarks>
     public static SqlQuery<FailureState> ReadAfter(SqlTransaction transaction, PendingCommit pending)
     {
         if (pending.HasEnded)
-            ChangePage(
-                transaction,
-                Owned.TenantOf(pending.Instance),
+            transaction.Add(
                 $"""
-                {FailedOf($"{pending.Instance}")} AND (f.holds_events OR (f.handler IS NULL AND f.call IS NULL))
-                ORDER BY f.holds_events DESC
-                """,
-                $"""
-                holds_events = FALSE,
-                status = CASE WHEN handler IS NULL AND call IS NULL THEN 'dismissed' ELSE status END
+                UPDATE iridium_run {Db.Index("iridium_run_failed")} SET holds_events = FALSE,
+                    status = CASE WHEN handler IS NULL AND call IS NULL THEN 'dismissed' ELSE status END
+                WHERE instance = {pending.Instance} AND status = 'failed'
+                    AND (holds_events OR (handler IS NULL AND call IS NULL))
                 """
             );
         return transaction.Add($"SELECT {Columns} FROM iridium_program p WHERE p.instance = {pending.Instance}", Read);
@@ -144,7 +140,7 @@ internal static class RunRepairs
 
     /// <summary>Changes the first page of the runs that a query selects, which begins with its <c>FROM</c>.</summary>
     /// <remarks><see cref="Db.Rows"/> would miss a run that the sweep is giving its group.</remarks>
-    public static SqlStatement ChangePage(SqlTransaction transaction, SqlText tenant, SqlText from, SqlText changes) =>
+    private static SqlStatement ChangePage(SqlTransaction transaction, SqlText tenant, SqlText from, SqlText changes) =>
         transaction.Add(
             $"""
             UPDATE iridium_run SET {changes} WHERE tenant = {tenant}

@@ -140,10 +140,9 @@ internal sealed class RunTable(SqlDatabase database)
         (ProgramCommit commit, long instance) = (pending.Commit, pending.Instance);
         if (commit is { Kind: CommitKind.Create, HadFailures: true })
         {
-            // Those beyond a page stay with the name, where a redelivery and a dismissal find them too.
-            SqlText tenant = TenantTable.IdOf(commit.Program.Id.Tenant);
-            SqlText ofName = $"FROM {ByInstance} WHERE {Of(tenant, [OwnerOf(commit.Program.Id.Name)])}";
-            RunRepairs.ChangePage(transaction, tenant, ofName, $"instance = {instance}");
+            // It takes them all, however many. One that stayed with the name would outlive the program's deletion.
+            SqlText ofName = Of(TenantTable.IdOf(commit.Program.Id.Tenant), [OwnerOf(commit.Program.Id.Name)]);
+            transaction.Add($"UPDATE {ByInstance} SET instance = {instance} WHERE {ofName}");
             RunRepairs.MarkFailing(transaction, $"instance = {instance}");
         }
         foreach (SqlStatement isOpen in RunRepairs.LockRetried(transaction, commit))

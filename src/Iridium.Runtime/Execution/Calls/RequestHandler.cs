@@ -223,7 +223,7 @@ internal sealed class RequestHandler(
             return forged;
         // A call that may close a deadlock must be queued to be found, and a blocked program's queue never shrinks.
         bool isSuspect = invoke.Chain?.Contains(context.Id.Name) == true;
-        if (passed is null && inbox.IsFull(isSuspect ? CallMode.OneWay : invoke.Mode, context.Options.MaxQueuedCalls))
+        if (passed is null && inbox.IsFull(invoke.Mode, isSuspect ? int.MaxValue : context.Options.MaxQueuedCalls))
             return new Busy($"{inbox.Count:N0} calls are queued");
         // Room for a delayed call may be days away, so Busy would hold up everything behind it.
         if (invoke.DelayMilliseconds > 0 && host.Schedule.Bytes >= Schedule.MaxBytes)

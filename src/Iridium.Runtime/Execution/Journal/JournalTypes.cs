@@ -172,7 +172,7 @@ internal sealed partial class RecordedLimits
 {
     /// <summary>What a stored 0 stands for. Recorded limits must keep their meaning, so these never change.</summary>
     public const int DefaultTasks = 20_000,
-        DefaultTimers = 12_000,
+        DefaultTimers = 20_000,
         DefaultHostCalls = 10_000;
 
     public int MaxTasks

@@ -88,18 +88,56 @@ public sealed class ProgramPageTests : StoreTest
     }
 
     [Fact]
-    public async Task Many_failures_stay_open_through_an_end_and_a_successor()
+    public async Task Many_failures_stay_open_through_an_end_and_a_replacement()
     {
         ProgramRecord program = await CreateAsync("p");
         AddRuns(Rows, "failed");
 
         await CommitAsync(Checkpoint(program, Ended) with { HadFailures = true });
         await Store.Deletions.DeleteProgramAsync(program, isReplacement: true);
+
+        Assert.Equal(Rows, Runs("failed"));
+        Assert.Equal(Rows, await Store.DismissLeftAsync(program.Id));
+    }
+
+    [Fact]
+    public async Task A_successor_takes_more_than_a_page_of_failures_and_its_deletion_closes_them()
+    {
+        ProgramRecord program = await CreateAsync("p", Ended);
+        AddRuns(3000, "failed");
+        await Store.Deletions.DeleteProgramAsync(program, isReplacement: true);
         ProgramRecord next = NewProgram("p") with { PreviousDeletion = long.MaxValue };
         await CommitAsync(Creation(next) with { HadFailures = true });
 
-        Assert.Equal(Rows, Runs("failed"));
-        Assert.Equal(Rows, await Store.DismissLeftAsync(next.Id) + await Store.DismissAsync(next));
+        Assert.Equal(3000, Database.Count($"iridium_run WHERE status = 'failed' AND instance = {next.Instance}"));
+        await Store.Deletions.DeleteProgramAsync(next);
+        Assert.Equal(0, Runs("failed"));
+    }
+
+    [Fact]
+    public async Task A_program_expires_after_an_end_with_more_than_a_page_of_failures_that_nothing_can_repair()
+    {
+        ProgramRecord program = await CreateAsync("p");
+        AddRuns(3000, "failed");
+        Database.Execute("UPDATE iridium_run SET handler = NULL");
+
+        await CommitAsync(Checkpoint(program, Ended) with { HadFailures = true });
+
+        Assert.Equal(0, Runs("failed"));
+        await SweepAsync(Now.AddYears(1));
+        Assert.Equal(0, Database.Count("iridium_program"));
+    }
+
+    [Fact]
+    public async Task A_name_is_freed_at_once_although_its_deleted_holder_has_many_failures()
+    {
+        await CreateAsync("app/1", of: await DeployAsync("app"));
+        AddRuns(Rows, "failed");
+        await Store.DeletionJobs.DeleteDeploymentAsync(Tenant, "app", null, Now);
+
+        Assert.True(await Store.Deletions.FreeNameAsync(new(Tenant, "app/1")));
+
+        Assert.Equal((0, 0), (Database.Count("iridium_program"), Runs("failed")));
     }
 
     [Fact]

@@ -73,10 +73,13 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
         + Commit.Failures.Count
         + Commit.CallWatches.Count
         + 2 * (Commit.Runs.Count + Commit.AcceptedEvents.Count + Commit.SettledHostCalls.Count)
-        + Math.Min(Snapshot?.SequenceNr ?? 0, 2 * SegmentRows + (Commit.State?.MemoryBytes ?? 0) / HeapBytesPerEntry)
+        + Math.Min(Snapshot?.SequenceNr ?? 0, PrunedRows)
         + (RunTable.Prunes(Commit) ? RunTable.MaxPerProgram : 0)
         + (Commit is { Kind: CommitKind.Create, HadFailures: true } ? TransactionSize.PageRows : 0)
         + EvictedChunks;
+
+    private long PrunedRows =>
+        Math.Min(2 * SegmentRows + (Commit.State?.MemoryBytes ?? 0) / HeapBytesPerEntry, SnapshotPolicy.MaxSegmentRows);
 
     /// <summary>Whether it changes all open runs and notices of its program, which only the store can count.</summary>
     public bool ClosesRuns => Commit.DeletesPendingCalls || (HasEnded && !IsPacked && Commit.Kind != CommitKind.Create);

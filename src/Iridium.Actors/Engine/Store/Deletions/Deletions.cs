@@ -123,13 +123,19 @@ internal sealed class Deletions(SqlDatabase database)
     /// Deletes a program that waits for the job of its deleted deployment, so that a new program can have its name.
     /// </summary>
     /// <returns>Whether such a program had the name.</returns>
-    public Task<bool> FreeNameAsync(ProgramId id)
+    public async Task<bool> FreeNameAsync(ProgramId id)
     {
         SqlText holder = $"""
             SELECT instance FROM iridium_program
             WHERE tenant = {TenantTable.IdOf(id.Tenant)} AND name = {id.Name} AND NOT {CatalogTable.IsVisible}
             """;
-        return database.WriteIfAnyAsync(id.Tenant, "delete", holder, async (transaction, holders) =>
+        bool wasHeld = false;
+        // A transaction may close only a page of the holder's failed runs.
+        while (await database.WriteIfAnyAsync(id.Tenant, "delete", holder, DeleteAsync).ConfigureAwait(false))
+            wasHeld = true;
+        return wasHeld;
+
+        async ValueTask<bool> DeleteAsync(SqlTransaction transaction, long[] holders)
         {
             List<LockedProgram> locked = await TakePageAsync(transaction, await LockAsync(transaction, holders));
             if (locked is not [var program])
@@ -140,7 +146,7 @@ internal sealed class Deletions(SqlDatabase database)
             Delete(transaction, locked);
             transaction.Add($"UPDATE iridium_job SET succeeded = succeeded + 1 WHERE id = {job}");
             return true;
-        });
+        }
     }
 
     /// <summary>Locks programs in order to delete them. The transaction must not have locked any row yet.</summary>
