@@ -277,7 +277,11 @@ internal sealed class ProgramRuntime
     /// <summary>Whether snapshots lack the heap, for a present that a retry replaces (benchmark <c>move</c>).</summary>
     public bool OmitsHeap { get; set; }
 
-    private ScheduledCall? NextScheduled => Host.NextTimer is { } timer && !WaitsForHandler(timer) ? timer : null;
+    private ScheduledCall? NextScheduled =>
+        IfFree(Host.NextTimer) ?? (Host.Pending is null ? null : IfFree(Host.Schedule.NextToOtherProgram));
+
+    private ScheduledCall? IfFree(ScheduledCall? timer) =>
+        timer is not null && Host.Ending.Allows(timer) && !WaitsForHandler(timer) ? timer : null;
 
     private ScheduledCall? DueTimer =>
         NextScheduled is { } timer && timer.Due <= Journal.Clock.TimerTime && !IsHeld(timer) ? timer : null;
@@ -285,7 +289,7 @@ internal sealed class ProgramRuntime
     /// <remarks>
     /// The handler of an earlier event, or a task that it wakes, can cancel the timer or end the instance. A message to
     /// another program cannot be taken back, so it must not leave before that code has reached its next wait. The code
-    /// can be blocked until a timer fires that it has set itself.
+    /// can be blocked until a timer fires that it has set itself, so a message passes own timers that are held.
     /// </remarks>
     private bool WaitsForHandler(ScheduledCall timer)
     {

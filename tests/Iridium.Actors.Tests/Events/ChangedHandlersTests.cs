@@ -112,6 +112,19 @@ public sealed class ChangedHandlersTests : EventTest
     }
 
     [Fact]
+    public async Task An_imported_run_that_has_started_keeps_its_waiting_event_after_a_deploy()
+    {
+        string both = HandlerOf("a", "") + HandlerOf("b", "");
+        await PublishAndDelayAsync(both, delayed: "a");
+        Database.Execute("UPDATE iridium_run SET status = 'waiting' WHERE handler = 'a'");
+
+        await ForceAsync($"{Sync}\n{both}");
+        await ResumeAsync();
+
+        await NotesInAnyOrderAsync("a 1", "b 1");
+    }
+
+    [Fact]
     public async Task The_first_turn_of_an_event_renames_all_of_its_handlers()
     {
         await PublishAndDelayAsync(HandlerOf("a", "") + HandlerOf("b", ""), delayed: "b");

@@ -44,4 +44,27 @@ public sealed class RecipientsTests
         static PastRun Parse(string run, int index) =>
             new(index + 1, "app/s", run[..1], Enum.Parse<RunStatus>(run[2..]), HasStarted: run[1] == '+');
     }
+
+    [Fact]
+    public void Handlers_that_were_renamed_in_different_versions_keep_their_order()
+    {
+        EventRoute[] wanted = [new("app/s", "a2", false, ""), new("app/s", "b2", false, "")];
+        PastRun[] runs =
+        [
+            new(1, "app/s", "a", RunStatus.Succeeded, HasStarted: true),
+            new(2, "app/s", "b", RunStatus.Queued, HasStarted: false),
+        ];
+        PastRun[] had = Recipients.Of(
+            runs,
+            [
+                ["x", "y", "a2", "b2"],
+                ["x", "y", "a", "b2"],
+                ["a", "b"],
+            ]
+        );
+
+        List<Choice> chosen = Recipients.Choose(wanted, had, run => run.Status == RunStatus.Queued);
+
+        Assert.Equal("b2", Assert.Single(chosen).Route.Function);
+    }
 }

@@ -33,4 +33,31 @@ public sealed class SerialTimerTests : EventTest
 
         await NotesAsync("go", "ring");
     }
+
+    [Fact]
+    public async Task A_timer_that_waits_for_a_blocked_handler_does_not_hold_a_later_one_to_another_program()
+    {
+        const string Source = """
+            def ring(text): note(text)
+            @on('go', per='subject', serial=True)
+            async def go(event):
+                send(ring, 'own', after=5)
+                send(instance('app', 'b').ring, 'other', after=6)
+                await asyncio.sleep(2)
+                note('awake')
+                wait()
+            """;
+        FakeTimeProvider time = await RestartWithClockAsync();
+        await DeployAsync("app", Source);
+        await PublishAsync("go", subject: "a");
+        await TestNode.Until(() => Runs("waiting") == 1);
+        time.Advance(TimeSpan.FromSeconds(3));
+        await NotesAsync("awake");
+
+        time.Advance(TimeSpan.FromSeconds(4));
+
+        await NotesAsync("other");
+        Released.SetResult();
+        await NotesAsync("own");
+    }
 }

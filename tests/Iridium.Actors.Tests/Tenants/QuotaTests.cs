@@ -262,6 +262,35 @@ public sealed class QuotaTests : EventTest
         Assert.Empty((await Host.Cluster.VerifyStoreAsync()).Findings);
     }
 
+    [Fact]
+    public async Task The_finished_runs_of_an_ended_program_do_not_become_those_of_its_successor()
+    {
+        const string Source = """
+            import os
+            def go(): print(os.urandom(2000).hex())
+            async def fail(): 1 / 0
+            async def detach(): asyncio.create_task(fail())
+            """;
+        await StartNodeAsync();
+        await DeployAsync("app", Source);
+        await Client.GetProgram("app", "ended").Call("detach");
+        await RunsAsync(RunStatus.Failed, 1);
+        await Client.GetProgram("app", "ended").TerminateAsync();
+        await StartNodeAsync();
+        for (int count = 0; count < 20; count++)
+            await Client.GetProgram("app").Call("go");
+        await Host.Tenants.SetLimitsAsync(Client.Tenant, new TenantLimits { MaxHistoryBytes = 50_000 });
+        await Host.Services.Session.Store!.Database.Storage[Client.Tenant].MaintainAsync();
+        Assert.Equal(0, Database.Count("iridium_program WHERE name = 'app/ended'"));
+
+        await Client.GetProgram("app", "ended").Call("detach");
+
+        await RunsAsync(RunStatus.Failed, 1);
+        Assert.Equal(1, Database.Count("iridium_run WHERE status = 'dismissed'"));
+        Assert.Equal(2, Database.Count("iridium_run WHERE instance < 0"));
+        Assert.Empty((await Host.Cluster.VerifyStoreAsync()).Findings);
+    }
+
     private Task LimitAsync(long? bytes) =>
         Tenant.SetLimitsAsync(new TenantLimits { MaxStoredBytes = bytes, MaxHistoryBytes = 1 << 30 });
 

@@ -311,6 +311,10 @@ internal sealed class EventRouter(SqlDatabase database)
         PastRun[] had = (await ReadRunsAsync(transaction, $"{tenant}", current.Deployment, [row.Event]))(row.Event);
         // A handler that was skipped is new again if a rollback brings it back.
         had = Array.FindAll(had, run => run is not { Status: RunStatus.Skipped, IsMissed: true });
+        // After an import, a run that has started can still have its row, which its instance may need.
+        had = Array.ConvertAll(had, run =>
+            waiting.Exists(one => one.Run == run.Number) ? run with { Status = RunStatus.Queued } : run
+        );
 
         long salt = database.Environment.NewAscendingId();
         StoredEvent logged = header.Rows[0];

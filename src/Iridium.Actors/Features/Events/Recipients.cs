@@ -30,14 +30,15 @@ internal static class Recipients
     /// <summary>Returns the run of each handler that says what has become of an event, in the source's order.</summary>
     /// <remarks>
     /// A discarded repetition does not undo a success. Numbers do not give the order, because a repair adds a later
-    /// run, and an import begins with the queued ones.
+    /// run, and an import begins with the queued ones. Indexes shift, so the version with most of them decides.
     /// </remarks>
     /// <param name="versions">The names of the handlers in the deployment's latest versions, the newest first.</param>
     public static PastRun[] Of(IEnumerable<PastRun> runs, List<string[]> versions) =>
         [
             .. from run in runs
             group run by run.Handler into same
-            orderby versions.Select(names => Array.IndexOf(names, same.Key)).FirstOrDefault(index => index >= 0)
+            let fullest = versions.OrderByDescending(names => names.Intersect(runs.Select(one => one.Handler)).Count())
+            orderby fullest.Select(names => Array.IndexOf(names, same.Key)).FirstOrDefault(index => index >= 0)
             select same.MaxBy(run => (run.Status == RunStatus.Queued, !run.IsMissed, run.Number)),
         ];
 

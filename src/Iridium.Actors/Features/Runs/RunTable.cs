@@ -86,6 +86,7 @@ internal sealed class RunTable(SqlDatabase database)
         """;
 
     private static readonly SqlText ByInstance = $"iridium_run {Db.Index("iridium_run_instance")}";
+    private static readonly SqlText IsOpen = $"(ended_at IS NULL OR {Db.Unindexed("status")} = 'failed')";
 
     /// <summary>Adds the run of an event at one handler, unless it exists.</summary>
     /// <returns>The condition that finds it.</returns>
@@ -140,9 +141,9 @@ internal sealed class RunTable(SqlDatabase database)
         (ProgramCommit commit, long instance) = (pending.Commit, pending.Instance);
         if (commit is { Kind: CommitKind.Create, HadFailures: true })
         {
-            // It takes them all, however many. One that stayed with the name would outlive the program's deletion.
+            // It takes all open runs, however many. One left with the name would outlive the program's deletion.
             SqlText ofName = Of(TenantTable.IdOf(commit.Program.Id.Tenant), [OwnerOf(commit.Program.Id.Name)]);
-            transaction.Add($"UPDATE {ByInstance} SET instance = {instance} WHERE {ofName}");
+            transaction.Add($"UPDATE {ByInstance} SET instance = {instance} WHERE {ofName} AND {IsOpen}");
             RunRepairs.MarkFailing(transaction, $"instance = {instance}");
         }
         foreach (SqlStatement isOpen in RunRepairs.LockRetried(transaction, commit))
@@ -219,11 +220,11 @@ internal sealed class RunTable(SqlDatabase database)
             """
         );
 
-    /// <summary>Returns the condition that runs were left to a name.</summary>
+    /// <summary>Returns the condition that open runs were left to a name.</summary>
     public static SqlText AreLeftTo(ProgramId name) =>
         $"""
             EXISTS (SELECT 1 FROM {ByInstance}
-                WHERE tenant = {TenantTable.IdOf(name.Tenant)} AND instance = {OwnerOf(name.Name)})
+                WHERE tenant = {TenantTable.IdOf(name.Tenant)} AND instance = {OwnerOf(name.Name)} AND {IsOpen})
             """;
 
     /// <summary>Finishes the runs that were left to the names of a deployment, which will have no successors.</summary>
@@ -271,7 +272,7 @@ internal sealed class RunTable(SqlDatabase database)
     }
 
     /// <summary>Detaches a page of finished runs. The purge continues with the rest.</summary>
-    /// <param name="name">Null for the runs of events. Otherwise the others are left to this name.</param>
+    /// <param name="name">Null for the runs of events. The others go to this name, and free keys for a successor.</param>
     public static SqlText DetachPage(long tenant, long[] instances, string? name = null)
     {
         long? owner = name is null ? null : OwnerOf(name);
@@ -279,7 +280,8 @@ internal sealed class RunTable(SqlDatabase database)
             FROM {ByInstance} WHERE {Of(Db.Hidden(tenant), instances)} AND (+event IS NULL) = {name is not null}
             LIMIT {TransactionSize.PageRows:literal}
             """;
-        return $"UPDATE iridium_run SET instance = {owner} WHERE {Db.Rows(page)}";
+        SqlText retry = SqlText.If(name is not null, $", retry = CASE WHEN {IsOpen} THEN retry ELSE -number END");
+        return $"UPDATE iridium_run SET instance = {owner}{retry} WHERE {Db.Rows(page)}";
     }
 
     /// <summary>Closes a page of the failed and redelivered runs of a program that is about to go.</summary>
@@ -305,9 +307,7 @@ internal sealed class RunTable(SqlDatabase database)
     public static void Close(SqlTransaction transaction, long tenant, SqlText runs, string reason, SqlText now)
     {
         Withdraw(transaction, tenant, runs);
-        transaction.Add(
-            $"UPDATE {ByInstance} SET {Closed(reason, now)} WHERE {runs} AND (ended_at IS NULL OR status = 'failed')"
-        );
+        transaction.Add($"UPDATE {ByInstance} SET {Closed(reason, now)} WHERE {runs} AND {IsOpen}");
     }
 
     /// <summary>Selects a tenant's finished runs of calls and timers, the oldest first.</summary>

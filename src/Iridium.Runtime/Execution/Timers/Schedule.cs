@@ -12,6 +12,7 @@ internal sealed class Schedule
     private readonly SortedDictionary<long, ScheduledCall> _outgoing = [];
     private readonly Dictionary<long, int> _undeliveredBySchedule = [];
     private readonly ProgramClock _clock;
+    private SortedSet<(long Due, long Order, long Number)>? _messagesByDue;
     private long _delayedCalls;
 
     public Schedule(ProgramSnapshot snapshot, ProgramClock clock)
@@ -40,6 +41,8 @@ internal sealed class Schedule
     public IEnumerable<ScheduledCall> Timers => _byDue.Select(entry => _timers[entry.Number]);
 
     public ScheduledCall? NextTimer => _byDue.Count == 0 ? null : _timers[_byDue.Min.Number];
+
+    public ScheduledCall? NextToOtherProgram => _messagesByDue is { Count: > 0 } due ? _timers[due.Min.Number] : null;
 
     /// <summary>In the order in which they must arrive.</summary>
     public IReadOnlyCollection<ScheduledCall> Outgoing => _outgoing.Values;
@@ -76,6 +79,8 @@ internal sealed class Schedule
         if (timer.Recurrence is { } rule)
             _byIdentity[rule.Identity] = timer;
         _byDue.Add(OrderOf(timer));
+        if (timer.Program is not "")
+            (_messagesByDue ??= []).Add(OrderOf(timer));
         Bytes += timer.Call.Size;
     }
 
@@ -106,6 +111,7 @@ internal sealed class Schedule
         if (!_timers.Remove(number, out ScheduledCall? timer))
             return null;
         _byDue.Remove(OrderOf(timer));
+        _messagesByDue?.Remove(OrderOf(timer));
         if (ReferenceEquals(FindSchedule(timer.Recurrence), timer))
             _byIdentity.Remove(timer.Recurrence.Identity);
         Bytes -= timer.Call.Size;
