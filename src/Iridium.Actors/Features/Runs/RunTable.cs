@@ -272,7 +272,7 @@ internal sealed class RunTable(SqlDatabase database)
     }
 
     /// <summary>Detaches a page of finished runs. The purge continues with the rest.</summary>
-    /// <param name="name">Null for the runs of events. The others go to this name, and free keys for a successor.</param>
+    /// <param name="name">Null for the runs of events. The others go to this name; finished ones free keys.</param>
     public static SqlText DetachPage(long tenant, long[] instances, string? name = null)
     {
         long? owner = name is null ? null : OwnerOf(name);
