@@ -15,7 +15,7 @@ public sealed class HealthEventTests : EventTest
         def second(): raise ValueError()
         def ping(): pass
         async def later(): second()
-        async def detach(): asyncio.create_task(later())
+        async def detach(): import asyncio; asyncio.create_task(later())
 
         """;
 

@@ -76,6 +76,8 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
         if (resumed is { } count)
         {
             await RefreshAsync().ConfigureAwait(false);
+            // What the move has postponed would otherwise wait out its delay, and miss its turn at a rate limit.
+            await store.Inbox.ReleaseAsync(tenant, deployment: null).ConfigureAwait(false);
             return count;
         }
         // A script that moves a tenant must not go on to delete the source after a misspelled name or a failed import.
