@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Iridium.Actors.Engine.Membership;
 using Iridium.Actors.Engine.Node;
 using Iridium.Actors.Engine.Protocol;
 using Iridium.Actors.Engine.Store;
@@ -262,15 +263,19 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
     )
     {
         Names.ValidateTenant(tenant, nameof(tenant));
-        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         await context
             .Audit.RecordAsync(tenant, action, store.Tenants.UpdateAsync(tenant, change))
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
         // A node that misses this reads the change with its lease.
-        await context
-            .BroadcastAsync(tenant, new RefreshTenant(), cancellationToken, _ => context.Options.Limits.CallTimeout)
-            .ConfigureAwait(false);
+        await context.BroadcastAsync(tenant, new RefreshTenant(), cancellationToken, TimeoutOf).ConfigureAwait(false);
+
+        // A member without a lease may have lost the store for good, and would delay every change.
+        TimeSpan TimeoutOf(Peer peer) =>
+            peer.IsRelayed || node.Membership.View.HasLease(peer)
+                ? context.Options.Limits.CallTimeout
+                : context.Options.Node.ListTimeout;
     }
 
     /// <remarks>
