@@ -52,7 +52,16 @@ internal static class Steps
         bool isHeldUp = state.IsHeld || state.Waiting.TakeWhile(one => one != delivery).Contains(first);
         bool mustStartPlain = !logged.IsAmbiguous && !(delivery.AwaitsSubject && isHeldUp);
         foreach (Handler handler in plain)
-            yield return new(Start(state, delivery, handler, isOfInstance: false), mustStartPlain);
+        {
+            Subject started = Start(state, delivery, handler, isOfInstance: false);
+            yield return new(started, mustStartPlain);
+            // A handler with another name and form can be a new one, so the old one's run stays queued until its turn.
+            if (delivery.IsStale && logged.Changes == 2 && started.Waiting.Count < state.Waiting.Count)
+            {
+                Seq<Delivery> kept = state.Waiting.Change(one => one == delivery, one => one with { Purposes = "" });
+                yield return new(started with { Waiting = kept }, IsRequired: false);
+            }
+        }
 
         bool isAfterTimer = state.Runs.Any(run =>
             run.IsOfInstance && run.Timer?.Latest < delivery.Acknowledged.Earliest
