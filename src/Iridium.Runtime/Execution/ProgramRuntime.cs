@@ -129,8 +129,7 @@ internal sealed class ProgramRuntime
     /// Whether only a request, a timer or an awaited call to another program can give the program something to do.
     /// </summary>
     public bool IsIdle =>
-        !Execution.CanRun
-        && !Execution.IsWaitingForCommit
+        !Execution.WillRun
         && (Host.Pending is null || Host.IsSleeping)
         && Host.Schedule.Outgoing.Count == 0
         && !Host.Operations.IsCallingHost
@@ -161,7 +160,7 @@ internal sealed class ProgramRuntime
     public bool IsWaitingForProgram => Host.Pending is { Message: > 0 };
 
     /// <summary>Whether the program has done all that it can without a new record.</summary>
-    public bool IsBlocked => !Execution.CanRun && !Upgrades.IsDue && !Execution.IsWaitingForCommit;
+    public bool IsBlocked => !Execution.WillRun && !Upgrades.IsDue;
 
     /// <summary>
     /// Whether the state is one that a query may see although the program could continue. A one-shot program has no
@@ -520,10 +519,10 @@ internal sealed class ProgramRuntime
                 throw Journal.Diverged("it waits where it had continued");
             fuel -= RecordFuel;
         }
-        if (IsLive && Host.Ending.HasBegun && !Execution.CanRun)
+        if (IsLive && Host.Ending.HasBegun && !Execution.WillRun)
             Host.Ending.EndGrace();
         if (_isCatchingUp)
-            NoteInheritedCalls(continues: Execution.CanRun);
+            NoteInheritedCalls(continues: Execution.WillRun);
         if (IsLive)
             Host.HoldEnding();
         Output.Flush(Journal.IsLive ? now : Journal.Clock.Now);

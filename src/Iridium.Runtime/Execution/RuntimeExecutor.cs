@@ -126,10 +126,7 @@ internal sealed class RuntimeExecutor
 
     /// <summary>Whether the program can run, or waits for a commit or a host call other than a sleep.</summary>
     private bool IsBusy =>
-        CanRun
-        || IsWaitingForCommit
-        || (_host.Pending is not null && !_host.IsSleeping)
-        || _host.Operations.IsCallingHost;
+        WillRun || (_host.Pending is not null && !_host.IsSleeping) || _host.Operations.IsCallingHost;
 
     /// <summary>Not 0 while a one-shot program waits for a line; different for each wait.</summary>
     public long InputRequest => IsInRun && IsWaitingForLine ? _log.Progress.Steps + 1 : 0;
@@ -156,6 +153,9 @@ internal sealed class RuntimeExecutor
     public bool IsWaitingForCommit => Service.IsWaitingForCommit;
 
     public bool CanRun => IsInRun && !IsBlocked && HasWork;
+
+    /// <summary>Whether it goes on without new input. After a crash, a call starts only after a commit.</summary>
+    public bool WillRun => CanRun || IsWaitingForCommit;
 
     /// <summary>Whether a service's top-level code has yet to succeed.</summary>
     public bool IsStarting => IsInRun && (Current is { IsRunning: true, Function: null } || HasFailedToInitialize);

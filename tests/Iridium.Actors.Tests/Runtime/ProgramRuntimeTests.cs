@@ -74,6 +74,26 @@ public sealed class ProgramRuntimeTests
     }
 
     [Fact]
+    public void An_event_is_turned_away_while_an_earlier_one_waits_for_the_commit_before_its_start()
+    {
+        _driver.Run();
+        ProgramRuntime runtime = _order.Runtime;
+        runtime.Execution.Service.IsCautious = true;
+        Invoke first = RuntimeDriver.Invocation("note", "first") with { Event = new EventMark(1, IsSerial: false) };
+        _driver.Submit("order", first);
+        _driver.Run(until: () => runtime.Inbox.Count == 1);
+        runtime.RunSlice(_driver.Engine, _driver.SliceFuel, _driver.Now);
+        Assert.True(runtime.Execution.IsWaitingForCommit);
+
+        Invoke second = first with { Event = new EventMark(2, IsSerial: false), IdempotencyKey = "second" };
+        var request = new DrivenRequest("order", second, sender: 2, number: 1, acknowledged: 1);
+        runtime.Requests.HandleEvent(new DeliveredRequest(0, request.Request), _driver.Now, catchUp: () => { });
+
+        // The first handler could end the instance, and the second event then belongs to its successor.
+        Assert.Equal(1, runtime.Inbox.Count);
+    }
+
+    [Fact]
     public void Delayed_calls_are_bounded_in_size_and_time()
     {
         var large = new Invoke("note", new byte[8 << 20], CallMode.OneWay) { DelayMilliseconds = long.MaxValue };

@@ -138,7 +138,7 @@ internal sealed class RequestHandler(
             if (runtime.Upgrades.IsPending)
                 return host.Events.AwaitTurn("it is being upgraded");
             Call? current = runtime.IsInCall ? runtime.RunningCall : null;
-            return host.Events.FindObstacle(call, current, isBusy: runtime.IsInCall || executor.CanRun);
+            return host.Events.FindObstacle(call, current, isBusy: runtime.IsInCall || executor.WillRun);
         }
     }
 
@@ -379,7 +379,7 @@ internal sealed class RequestHandler(
     /// cancellation, as after an outage.
     /// </summary>
     private bool OutlastsCancellation(CallKey key) =>
-        inbox.FindPending(key) is { } call && !(inbox.IsCancellationRequested(call) && executor.CanRun);
+        inbox.FindPending(key) is { } call && !(inbox.IsCancellationRequested(call) && executor.WillRun);
 
     private bool IsOutOfOrder(Request request) =>
         request.Previous > inbox.Deduplication.Latest(request.Sender)
