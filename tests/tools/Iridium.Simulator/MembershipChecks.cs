@@ -71,9 +71,11 @@ internal sealed class MembershipChecks(Simulation world)
         bool isExcused = node.Process.HasEnded || node.IsStopping || isUnwelcome || isStranded;
         if (!AreFaultsSurvivable || isExcused || world.HasNodeCutOff)
             return;
-        // When the end that stayed is lost too, both return, and the link can cost another.
+        // When the end that stayed is lost too, both return, and the link can cost another. If it only loses its
+        // lease, the other end can return meanwhile, and they have changed places.
         Cut? link = _links.Keys.FirstOrDefault(one =>
-            one.Ends.Contains(node.Alias) && _links[one] is null or { Other.Process.HasEnded: true }
+            one.Ends.Contains(node.Alias)
+            && (_links[one] is not (_, var stayed) || stayed.Process.HasEnded || (stayed == node && !hadLease))
         );
         world.Log.Check(
             link is not null,
