@@ -223,7 +223,7 @@ public sealed class LimitOptions
     /// more raises <c>iridium.LimitExceeded</c>.
     /// </summary>
     [Range(100, int.MaxValue)]
-    public int MaxTimers { get; set; } = RuntimeOptions.DefaultMaxTimers;
+    public int MaxTimers { get; set; } = 20_000;
 
     /// <summary>
     /// The host functions and other programs that one program's tasks await at once. One more raises

@@ -13,9 +13,6 @@ internal sealed record RuntimeOptions
     /// <summary>Gives a node's <c>MaxPayloadBytes</c>, program tests and worker warm-up the same default.</summary>
     public const int DefaultPayloadBytes = 16 << 20;
 
-    /// <summary>Gives a node's <c>MaxTimers</c> and program tests the same default.</summary>
-    public const int DefaultMaxTimers = 12_000;
-
     public static TimeSpan DefaultCallTimeout { get; } = TimeSpan.FromSeconds(30);
 
     public static RuntimeOptions Default { get; } = new();

@@ -465,7 +465,6 @@ internal class VirtualCluster(
             CallFuel = limits.Fuel,
             OutputBytes = int.MaxValue,
             PayloadBytes = RuntimeOptions.DefaultPayloadBytes,
-            MaxTimers = RuntimeOptions.DefaultMaxTimers,
             CallTimeout = (long)RuntimeOptions.DefaultCallTimeout.TotalMilliseconds,
         };
         return ProgramRuntime.Create(

@@ -122,6 +122,23 @@ public sealed class BatchTests : IAsyncLifetime
         Assert.Equal("Completed 2 0 0", await EndOfAsync(job));
     }
 
+    [Fact]
+    public async Task A_batch_deletes_programs_whose_watches_take_several_transactions()
+    {
+        await StartAsync(4);
+        _store.Execute(
+            """
+            WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 3000)
+            INSERT INTO iridium_inbox (tenant, key, kind, target, state, awaits)
+            SELECT tenant, name || '-' || i, 'watch', name, 'waiting', 'other' FROM iridium_program, n
+            """
+        );
+
+        Assert.Equal("Completed 2 0 0", await RunAsync(new Batch(JobAction.Delete, Labelled("size", "large"))));
+
+        Assert.Equal((2, 6000), (_store.Count("iridium_program"), _store.Count("iridium_inbox WHERE kind = 'watch'")));
+    }
+
     /// <summary>The payment comes after the step has found the order to match, and before its action.</summary>
     [Theory]
     [InlineData(true)]

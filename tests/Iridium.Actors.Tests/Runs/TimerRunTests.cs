@@ -2,7 +2,6 @@ using System.Globalization;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Tests.Archives;
 using Iridium.Actors.Tests.Events;
-using Iridium.Palladium;
 using Microsoft.Extensions.Time.Testing;
 using static Iridium.Actors.RunStatus;
 using static Iridium.Tests.TestNode;
@@ -386,31 +385,27 @@ public sealed class TimerRunTests : EventTest
         Assert.Equal(500, Database.Count("iridium_run WHERE target IS NOT NULL"));
     }
 
-    [Theory]
-    [InlineData("take")]
-    [InlineData("instance('app').take")]
-    public async Task A_timer_that_has_fired_counts_toward_the_limit_until_its_call_is_taken(string function)
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task The_end_of_a_program_with_all_its_timers_cancels_them()
     {
-        using var store = new TestStore();
-        await using TestNode node = await StartAsync(store.Location, configure: all => all.Limits.MaxTimers = 100);
-        await node.DeployAsync("app", "def take(): pass");
-        await node.Client.GetDeploymentHandle("app").SetStateAsync(DeploymentState.Paused);
-        ProgramHandle shop = await node.DeployAsync(
+        await StartNodeAsync();
+        ProgramHandle shop = await DeployAsync(
             "shop",
-            $"""
-            import time
-            from iridium import instance, on, send
+            """
             @on("other", per="subject")
             def other(event): pass
             def take(): pass
             def go():
-                for _ in range(3):
-                    for _ in range(50): send({function}, after=0.001)
-                    time.sleep(0.01)
+                for _ in range(1000): send(take, after=86400)
             """
         );
+        for (int round = 0; round < 20; round++)
+            await shop.Call("go");
 
-        Assert.Contains("max-timers", (await Assert.ThrowsAsync<UncaughtException>(() => shop.Call("go"))).Message);
+        await shop.TerminateAsync();
+
+        Assert.Equal(20_000, Database.Count("iridium_run WHERE status = 'cancelled'"));
     }
 
     [Fact]

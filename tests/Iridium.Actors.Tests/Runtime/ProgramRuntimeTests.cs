@@ -33,7 +33,7 @@ public sealed class ProgramRuntimeTests
     public ProgramRuntimeTests() => _order = _driver.Add("order", Order);
 
     [Fact]
-    public void A_cycle_of_calls_is_found_although_no_more_sends_may_queue()
+    public void A_cycle_of_calls_is_found_behind_any_number_of_sends()
     {
         const string Peer = """
             import time

@@ -147,8 +147,27 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
     /// A commit with a snapshot also applies the history's retention, and one with output the output's. A commit with a
     /// <see cref="ProgramCommit.State"/> makes the program's watches due if it has ended.
     /// </remarks>
-    public Task<CommitOutcome> CommitAsync(ProgramCommit commit) =>
-        commit.Kind == CommitKind.Create ? CreateAsync(commit) : Writer.CommitAsync(commit);
+    public async Task<CommitOutcome> CommitAsync(ProgramCommit commit)
+    {
+        CommitOutcome outcome = await Writer.CommitAsync(commit).ConfigureAwait(false);
+        if (outcome == CommitOutcome.Fenced && await MakeWayAsync(commit).ConfigureAwait(false) is { } again)
+            outcome = await Writer.CommitAsync(commit = again).ConfigureAwait(false);
+        await FinishClosureAsync(commit).ConfigureAwait(false);
+        return outcome;
+    }
+
+    /// <summary>Changes the rows that a commit has left to its <see cref="Closure"/>, if there are any.</summary>
+    public async Task FinishClosureAsync(ProgramCommit commit)
+    {
+        if (!commit.HasStoredClosure)
+            return;
+        (string tenant, long instance) = (commit.Program.Id.Tenant, commit.Program.Instance);
+        await Deletions.FinishClosuresAsync(tenant, instance).ConfigureAwait(false);
+        var failures = await database
+            .QueryAsync(tenant, RunRepairs.StateOf(instance), RunRepairs.Read)
+            .ConfigureAwait(false);
+        commit.FailuresAfter = failures is [var state] ? state : null;
+    }
 
     /// <remarks>It promotes a short run, so the caller finds all rows of the program.</remarks>
     public async Task<ProgramRecord?> FindProgramAsync(ProgramId id)
@@ -256,15 +275,19 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
             ? [FailureOccurrence.Of(failure, after.Origin.Version, failure.Time)]
             : [];
 
-    /// <summary>
-    /// A program of a deleted deployment keeps its name until its job reaches it, or the name is needed.
-    /// </summary>
-    private async Task<CommitOutcome> CreateAsync(ProgramCommit commit)
+    /// <summary>Removes what may have fenced a commit, and returns the one to repeat; null if it is fenced.</summary>
+    private async Task<ProgramCommit?> MakeWayAsync(ProgramCommit commit)
     {
-        CommitOutcome outcome = await Writer.CommitAsync(commit).ConfigureAwait(false);
-        if (outcome != CommitOutcome.Fenced)
-            return outcome;
-        bool isFreed = await Deletions.FreeNameAsync(commit.Program.Id).ConfigureAwait(false);
-        return isFreed ? await Writer.CommitAsync(commit).ConfigureAwait(false) : outcome;
+        ProgramRecord program = commit.Program;
+        // A program of a deleted deployment keeps its name until its job reaches it, or the name is needed.
+        if (commit.Kind == CommitKind.Create)
+            return await Deletions.FreeNameAsync(program.Id).ConfigureAwait(false) ? commit : null;
+        // An instance with many watchers keeps its row, which its closure needs.
+        if (commit is { Packing: not null, State.Status.IsFinal: true })
+            return commit with { Packing = null };
+        bool hadClosure =
+            commit.Kind == CommitKind.Activate
+            && await Deletions.FinishClosuresAsync(program.Id.Tenant, program.Instance).ConfigureAwait(false);
+        return hadClosure ? commit : null;
     }
 }

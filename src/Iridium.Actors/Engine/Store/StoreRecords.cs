@@ -336,6 +336,9 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
     /// <summary>Whether the end of its program has made a notice due. The store sets it with the commit.</summary>
     public bool HasWokenNotices { get; set; }
 
+    /// <summary>Whether it has left rows to a <see cref="Closure"/>. The store sets it with the commit.</summary>
+    public bool HasStoredClosure { get; set; }
+
     /// <summary>The store sets it with a commit that <see cref="MayHaveFailures"/>.</summary>
     public FailureState? FailuresAfter { get; set; }
 }

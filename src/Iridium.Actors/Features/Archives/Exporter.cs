@@ -45,6 +45,7 @@ internal sealed class Exporter(
             await SuspendAsync(now, announce).ConfigureAwait(false);
         // An archive has no cursors, and its tenant would acknowledge a repetition of an event that lacks runs.
         await store.Events.Fanout.FinishAsync(tenant, now).WaitAsync(cancellationToken).ConfigureAwait(false);
+        await store.Deletions.FinishClosuresAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             await WriteHeaderAsync(now, total).ConfigureAwait(false);

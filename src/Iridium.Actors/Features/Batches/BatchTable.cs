@@ -210,11 +210,15 @@ internal sealed class BatchTable(SqlDatabase database)
             locked = RunRepairs.DismissPage(transaction, locked);
         if (job.Description.Action == JobAction.Delete)
         {
-            locked = await Deletions.TakePageAsync(transaction, locked);
+            List<LockedProgram> asked = locked;
+            locked = await Deletions.TakePageAsync(transaction, asked, Deletions.WithChildren);
+            // A deletion that has begun is certain. The next step would only find that the status has changed.
+            List<LockedProgram> begun = locked is [] && asked is [{ HasClosure: false } first, ..] ? [first] : [];
             if (!await TryCancelEventsAsync(transaction, job, locked))
                 locked.Clear();
             Deletions.DeleteWithChildren(transaction, locked);
             Deletions.Announce(transaction, locked);
+            locked.AddRange(begun);
         }
         HashSet<long> valid = [.. locked.Select(program => program.Instance)];
         outcomes.RemoveAll(decision => decision.Row is not null && !valid.Contains(decision.Program.Instance));

@@ -47,7 +47,7 @@ internal sealed class PackedInstanceTable(SqlDatabase database)
         transaction.AddIndependent($"DELETE FROM iridium_output WHERE {isOwn}");
         // The node writes these between commits, and no commit mentions those of a call that was abandoned early.
         transaction.AddIndependent($"DELETE FROM iridium_pending WHERE {isOwn}");
-        transaction.AddIndependent(Notices.DeletionOf(TenantTable.IdOf(program.Id.Tenant), program.Id.Name));
+        transaction.AddIndependent(Notices.DeletionOf(TenantTable.IdOf(program.Id.Tenant), program.Id.Name).All);
         InboxTable.Accept(transaction, commit);
         transaction.AddIndependent(Update(commit, Assignments(commit)));
     }

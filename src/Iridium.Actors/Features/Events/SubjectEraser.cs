@@ -17,6 +17,8 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
 
     private const string Reason = "Its subject was erased.";
 
+    private static readonly Closure Erasure = new(ForcedEnd.DeletionWithChildren, Reason);
+
     private static readonly SqlText Status = Db.Unindexed("status");
 
     private readonly SqlText _tenant = TenantTable.IdOf(tenant);
@@ -120,7 +122,7 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
         await PauseTable.RequireNoTransferAsync(transaction, tenant);
         if (await TryShortenQueueAsync(transaction, id, expected.Targets))
             return (0, true);
-        List<LockedProgram> first = await Deletions.TakePageAsync(transaction, programs, Reason);
+        List<LockedProgram> first = await Deletions.TakePageAsync(transaction, programs, Erasure);
         if (first.Count < programs.Count)
         {
             // The others keep their events, which their timers wait for.

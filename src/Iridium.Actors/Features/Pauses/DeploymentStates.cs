@@ -120,6 +120,10 @@ internal sealed class DeploymentStates(SqlDatabase database)
     {
         if (await database.DeleteAsync(account, write => CancelEventsAsync(write, pause)).ConfigureAwait(false))
             return true;
+        SqlText origins =
+            $"SELECT id FROM iridium_origin WHERE tenant = {pause.Tenant} AND deployment = {pause.Deployment}";
+        if (await new Deletions(database).ContinueClosureAsync(account, $"origin IN ({origins})").ConfigureAwait(false))
+            return true;
         SqlText shortRuns = ShortRunTable.Of($"{pause.Tenant}", pause.Deployment);
         await new ShortRunTable(database).PromoteAsync(account, shortRuns).ConfigureAwait(false);
         return await database.DeleteAsync(account, write => EndProgramsAsync(write, pause, now)).ConfigureAwait(false);
@@ -180,22 +184,15 @@ internal sealed class DeploymentStates(SqlDatabase database)
         if (!await ExistsAsync(transaction, pause))
             return false;
         programs.RemoveAll(program => program.Record.State.Status.IsFinal);
-        programs = await Deletions.TakePageAsync(transaction, programs, WasDisabled);
-        long[] instances = [.. programs.Select(program => program.Instance)];
-        // No later request can have run in these programs, so a send that waits meanwhile is for their successors.
-        DeletionLog.Add(transaction, programs, isReplacement: true);
-        // The new epoch fences an activation that has not left yet.
-        transaction.Add(
-            $"""
-            UPDATE iridium_program SET epoch = {database.Environment.NewAscendingId()}, status = 'terminated',
-                ended_at = {now}, detail = {WasDisabled:encoded},
-                owner = NULL, wake_at = NULL, waits_at = NULL, tasks = NULL, reserved_until = NULL
-            WHERE instance IN {instances}
-            """
-        );
-        programs.ForEach(program => Deletions.EndWatches(transaction, program));
-        SqlText runs = RunTable.Of(Db.Hidden(pause.Tenant), instances);
-        RunTable.Close(transaction, pause.Tenant, runs, WasDisabled, $"{now}");
+        var closure = new Closure(ForcedEnd.Disabling, WasDisabled)
+        {
+            At = now,
+            Epoch = database.Environment.NewAscendingId(),
+        };
+        programs = await Deletions.TakePageAsync(transaction, programs, closure);
+        closure.Terminate(transaction, programs);
+        foreach (RowChange change in programs.SelectMany(program => closure.ChangesOf(program.Record)))
+            transaction.Add(change.All);
         return true;
     }
 }

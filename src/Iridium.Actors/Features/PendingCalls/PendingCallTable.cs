@@ -78,8 +78,7 @@ internal sealed class PendingCallTable(SqlDatabase database)
         );
     }
 
-    public static void DeleteAll(SqlTransaction transaction, long instance) =>
-        transaction.Add($"DELETE FROM iridium_pending WHERE {Owned.By(instance)}");
+    public static RowChange DeletionOf(long instance) => new("iridium_pending", SqlText.Empty, Owned.By(instance));
 
     /// <summary>Adds the mark that a host call has started, unless it exists under any number.</summary>
     public static SqlStatement InsertStart(SqlTransaction transaction, HostCallRow row) =>

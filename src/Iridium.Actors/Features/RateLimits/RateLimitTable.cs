@@ -46,9 +46,14 @@ internal sealed class RateLimitTable(SqlDatabase database)
     );
 
     public static void Settle(SqlTransaction transaction, ProgramId program, long[] numbers) =>
-        transaction.Add($"{DeleteOf(program)} AND call_number IN {numbers}");
+        transaction.Add($"{DeletionOf(program).All} AND call_number IN {numbers}");
 
-    public static void DeleteAll(SqlTransaction transaction, ProgramId program) => transaction.Add(DeleteOf(program));
+    public static RowChange DeletionOf(ProgramId program) =>
+        new(
+            "iridium_inbox",
+            SqlText.Empty,
+            $"tenant = {TenantTable.IdOf(program.Tenant)} AND target = {program.Name} AND kind = 'permit'"
+        );
 
     public Task<IReadOnlyList<StoredRateLimit>> ListAsync() =>
         database.QueryAsync(
@@ -179,12 +184,6 @@ internal sealed class RateLimitTable(SqlDatabase database)
         $"""
             FROM iridium_program p CROSS JOIN iridium_inbox n {Db.Index("iridium_inbox_target")}
             WHERE p.instance IN {instances} AND n.tenant = p.tenant AND n.target = p.name AND n.kind = 'permit'
-            """;
-
-    private static SqlText DeleteOf(ProgramId program) =>
-        $"""
-            DELETE FROM iridium_inbox
-            WHERE tenant = {TenantTable.IdOf(program.Tenant)} AND target = {program.Name} AND kind = 'permit'
             """;
 
     private sealed record Row(long Tenant, string Key, bool CanRun);

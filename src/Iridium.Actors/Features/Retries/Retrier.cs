@@ -450,6 +450,7 @@ internal sealed class Retrier(
         ProgramCommit[] commits = [.. plan.Changes.Select(change => change.Commit)];
         if (!await store.Writer.TryCommitTogetherAsync(commits).ConfigureAwait(false))
             return false;
+        await Task.WhenAll(commits.Select(store.FinishClosureAsync)).ConfigureAwait(false);
         await Task.WhenAll(plan.Changes.Select(change => context.ReleaseAsync(change.Before))).ConfigureAwait(false);
         // The scheduler does this too, if this node fails first.
         foreach (Change change in plan.Changes.Where(one => one.Commit.State!.WakeAt <= node.Clock.Now))

@@ -14,6 +14,7 @@ namespace Iridium.Actors.Features.Runs;
 internal static class RunRepairs
 {
     private static readonly SqlText Dismissed = $"status = 'dismissed'";
+    private static readonly SqlText CannotStart = $"(handler IS NULL AND call IS NULL)";
 
     /// <summary>Selects the open failures <c>f</c> of a program.</summary>
     public static SqlText FailedOf(SqlText instance) =>
@@ -65,24 +66,21 @@ internal static class RunRepairs
         }
     }
 
-    /// <summary>Reads a program's open failures, after a commit has written its runs.</summary>
-    /// <remarks>
-    /// After a program's end, only a redelivery can repair a run. One that it cannot start is dismissed, and the others
-    /// do not hold a successor. This has no pages, because a run that stayed failed would keep the program forever.
-    /// </remarks>
-    public static SqlQuery<FailureState> ReadAfter(SqlTransaction transaction, PendingCommit pending)
-    {
-        if (pending.HasEnded)
-            transaction.Add(
-                $"""
-                UPDATE iridium_run {Db.Index("iridium_run_failed")} SET holds_events = FALSE,
-                    status = CASE WHEN handler IS NULL AND call IS NULL THEN 'dismissed' ELSE status END
-                WHERE instance = {pending.Instance} AND status = 'failed'
-                    AND (holds_events OR (handler IS NULL AND call IS NULL))
-                """
-            );
-        return transaction.Add($"SELECT {Columns} FROM iridium_program p WHERE p.instance = {pending.Instance}", Read);
-    }
+    /// <summary>Returns the query of <see cref="Read"/> for one program.</summary>
+    public static SqlText StateOf(long instance) =>
+        $"SELECT {Columns} FROM iridium_program p WHERE p.instance = {instance}";
+
+    /// <summary>
+    /// After a program's end, only a redelivery can repair a run. One that it cannot start is dismissed, or it would
+    /// keep the program forever. The others do not hold a successor.
+    /// </summary>
+    public static RowChange AfterEnd(long instance) =>
+        new(
+            "iridium_run",
+            Db.Index("iridium_run_failed"),
+            $"instance = {instance} AND status = 'failed' AND (holds_events OR {CannotStart})",
+            $"holds_events = FALSE, status = CASE WHEN {CannotStart} THEN 'dismissed' ELSE status END"
+        );
 
     /// <summary>Dismisses about a page of the open failures of programs that the transaction has locked.</summary>
     /// <returns>The programs that had some, and have none left.</returns>

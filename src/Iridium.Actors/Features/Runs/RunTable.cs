@@ -3,7 +3,6 @@ using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Events;
 using Iridium.Actors.Features.Pauses;
-using Iridium.Palladium.Errors;
 using Iridium.Runtime.Events;
 using Iridium.Runtime.Runs;
 
@@ -57,7 +56,7 @@ internal sealed record RunSelection(
 /// <remarks>
 /// A handler's run is queued with its row in the inbox. From its start on, only its program's commits write it, so it
 /// agrees with the journal. They alone write the run of a timer or a send, which can have an event but no handler.
-/// A run that a redelivery can repair belongs to its program's name; see <see cref="LeaveToName"/>.
+/// A run that a redelivery can repair belongs to its program's name; see <see cref="LeavingToName"/>.
 /// </remarks>
 internal sealed class RunTable(SqlDatabase database)
 {
@@ -139,13 +138,6 @@ internal sealed class RunTable(SqlDatabase database)
     public static void Write(SqlTransaction transaction, PendingCommit pending, TimeSpan retention)
     {
         (ProgramCommit commit, long instance) = (pending.Commit, pending.Instance);
-        if (commit is { Kind: CommitKind.Create, HadFailures: true })
-        {
-            // It takes all open runs, however many. One left with the name would outlive the program's deletion.
-            SqlText ofName = Of(TenantTable.IdOf(commit.Program.Id.Tenant), [OwnerOf(commit.Program.Id.Name)]);
-            transaction.Add($"UPDATE {ByInstance} SET instance = {instance} WHERE {ofName} AND {IsOpen}");
-            RunRepairs.MarkFailing(transaction, $"instance = {instance}");
-        }
         foreach (SqlStatement isOpen in RunRepairs.LockRetried(transaction, commit))
             transaction.Require(isOpen);
         foreach (AcceptedEvent accepted in commit.AcceptedEvents)
@@ -167,28 +159,21 @@ internal sealed class RunTable(SqlDatabase database)
         }
         if (Prunes(commit))
             Prune(transaction, instance);
-        // A termination or a restore ends calls without running them, and may not even load their program.
-        bool mayHaveOpenRuns = commit.Kind != CommitKind.Create || commit.Runs.Any(run => run.EndedAt is null);
-        if (!commit.DeletesPendingCalls && !(pending.HasEnded && mayHaveOpenRuns))
-            return;
-        DateTimeOffset now = commit.State?.EndedAt ?? commit.SettledAt;
-        string by = Excerpt.Of(commit.StoppedBy);
-        string reason =
-            !pending.HasEnded ? $"Its instance was restored to an earlier point by {by}."
-            : by is "" ? "Its instance has ended."
-            : $"Its instance was ended by {by}.";
-        // Neither an end nor a restore takes back a send, so its run waits for as long as its program may deliver it.
-        bool mayDeliver = commit.State is not { Owner: null, WakeAt: null };
-        transaction.Add(
+    }
+
+    /// <summary>Cancels the runs that a commit's end or restore leaves unfinished.</summary>
+    public static RowChange Cancellation(SqlText runs, Closure closure) =>
+        Change(
             $"""
-            UPDATE {ByInstance} SET status = 'cancelled', ended_at = {now}, outcome = {reason:encoded},
-                expires_at = CASE WHEN event IS NULL THEN {After(now, retention)} END
-            WHERE {Owned.By(instance)} AND ended_at IS NULL AND {Db.Unindexed("status")} <> 'queued'
-                {SqlText.If(commit.KeptRuns.Length > 0, $"AND NOT (key IN {commit.KeptRuns})")}
-                {SqlText.If(mayDeliver, $"AND (target IS NULL OR due_at IS NOT NULL)")}
+            {runs} AND ended_at IS NULL AND {Db.Unindexed("status")} <> 'queued'
+                {SqlText.If(closure.KeptRuns is [_, ..], $"AND NOT (key IN {closure.KeptRuns ?? []})")}
+                {SqlText.If(closure.KeepsSends, $"AND (target IS NULL OR due_at IS NOT NULL)")}
+            """,
+            $"""
+            status = 'cancelled', ended_at = {closure.At}, outcome = {closure.Reason:encoded},
+                expires_at = CASE WHEN event IS NULL THEN {closure.ExpiresAt} END
             """
         );
-    }
 
     /// <summary>Ends the runs of the redelivered sends that a commit accepts, before it deletes their rows.</summary>
     public static void EndRedeliveredSends(SqlTransaction transaction, ProgramCommit commit, TimeSpan retention)
@@ -211,14 +196,17 @@ internal sealed class RunTable(SqlDatabase database)
 
     /// <summary>Keeps the repairable runs of a replaced program for the first commit of its successor.</summary>
     /// <remarks>That may never come. Until then, they have a negative instance, which stands for the name.</remarks>
-    public static void LeaveToName(SqlTransaction transaction, LockedProgram program, SqlText runs) =>
-        transaction.Add(
+    public static RowChange LeavingToName(ProgramRecord program) =>
+        Change(
             $"""
-            UPDATE {ByInstance} SET instance = {OwnerOf(program.Record.Id.Name)}, holds_events = FALSE
-            WHERE {runs}
+            {Owned.By(program.Instance)}
                 AND {Db.Unindexed("status")} IN ('failed', 'queued') AND (handler IS NOT NULL OR call IS NOT NULL)
-            """
+            """,
+            $"instance = {OwnerOf(program.Id.Name)}, holds_events = FALSE"
         );
+
+    public static RowChange Adoption(SqlText tenant, ProgramRecord heir) =>
+        Change($"tenant = {tenant} AND instance = {OwnerOf(heir.Id.Name)} AND {IsOpen}", $"instance = {heir.Instance}");
 
     /// <summary>Returns the condition that open runs were left to a name.</summary>
     public static SqlText AreLeftTo(ProgramId name) =>
@@ -240,7 +228,7 @@ internal sealed class RunTable(SqlDatabase database)
             tenant = {tenant} AND instance < 0 AND instance IS NOT NULL AND {Db.Unindexed("deployment")} = {deployment}
             """;
         (SqlText runs, bool isFull) = await FindPageAsync(transaction, all);
-        Withdraw(transaction, tenant, runs);
+        transaction.Add(Withdrawal($"{tenant}", runs).All);
         transaction.Add($"DELETE FROM {ByInstance} WHERE {runs} AND +event IS NULL");
         transaction.Add($"UPDATE {ByInstance} SET instance = NULL, {Closed(reason, Db.Now)} WHERE {runs}");
         return isFull;
@@ -251,7 +239,7 @@ internal sealed class RunTable(SqlDatabase database)
     {
         SqlText all = Of(Db.Hidden(tenant), Array.ConvertAll(names, OwnerOf));
         (SqlText runs, bool isFull) = await FindPageAsync(transaction, all);
-        Withdraw(transaction, tenant, runs);
+        transaction.Add(Withdrawal($"{tenant}", runs).All);
         transaction.Add($"DELETE FROM {ByInstance} WHERE {runs}");
         return isFull;
     }
@@ -260,7 +248,7 @@ internal sealed class RunTable(SqlDatabase database)
     public static void Detach(SqlTransaction transaction, long tenant, long[] instances)
     {
         SqlText runs = Of(Db.Hidden(tenant), instances);
-        Withdraw(transaction, tenant, runs);
+        transaction.Add(Withdrawal($"{tenant}", runs).All);
         transaction.Add(
             $"""
             UPDATE {ByInstance} SET instance = CASE WHEN event IS NULL THEN instance END,
@@ -276,39 +264,14 @@ internal sealed class RunTable(SqlDatabase database)
     public static SqlText DetachPage(long tenant, long[] instances, string? name = null)
     {
         long? owner = name is null ? null : OwnerOf(name);
-        SqlText page = $"""
-            FROM {ByInstance} WHERE {Of(Db.Hidden(tenant), instances)} AND (+event IS NULL) = {name is not null}
-            LIMIT {TransactionSize.PageRows:literal}
-            """;
+        SqlText runs = $"{Of(Db.Hidden(tenant), instances)} AND (+event IS NULL) = {name is not null}";
         SqlText retry = SqlText.If(name is not null, $", retry = CASE WHEN {IsOpen} THEN retry ELSE -number END");
-        return $"UPDATE iridium_run SET instance = {owner}{retry} WHERE {Db.Rows(page)}";
+        return Change(runs, $"instance = {owner}{retry}").Page;
     }
 
-    /// <summary>Closes a page of the failed and redelivered runs of a program that is about to go.</summary>
-    /// <remarks>One stays, and so does one that holds its events, so nothing else about the program changes.</remarks>
-    /// <returns>False, without a change, if they all fit into a page.</returns>
-    public static async ValueTask<bool> TryShortenAsync(
-        SqlTransaction transaction,
-        LockedProgram program,
-        string reason,
-        bool isReplacement
-    )
-    {
-        SqlText mayGo = $"CASE status WHEN 'failed' THEN NOT holds_events WHEN 'queued' THEN handler IS NULL END";
-        if (await FindPageAsync(transaction, $"{Of(program)} AND {mayGo}", skipped: 1) is not (var runs, true))
-            return false;
-        if (isReplacement)
-            LeaveToName(transaction, program, runs);
-        Close(transaction, program.Tenant, runs, reason, Db.Now);
-        return true;
-    }
-
-    /// <summary>Finishes some runs of programs that have been ended without running.</summary>
-    public static void Close(SqlTransaction transaction, long tenant, SqlText runs, string reason, SqlText now)
-    {
-        Withdraw(transaction, tenant, runs);
-        transaction.Add($"UPDATE {ByInstance} SET {Closed(reason, now)} WHERE {runs} AND {IsOpen}");
-    }
+    /// <summary>Finishes the runs of a program that has been ended without running.</summary>
+    public static RowChange Closing(SqlText runs, string reason, SqlText now) =>
+        Change($"{runs} AND {IsOpen}", Closed(reason, now));
 
     /// <summary>Selects a tenant's finished runs of calls and timers, the oldest first.</summary>
     public static SqlText OldestOfCalls(long tenant) =>
@@ -482,25 +445,27 @@ internal sealed class RunTable(SqlDatabase database)
     /// <summary>Returns the negative instance that stands for a name.</summary>
     public static long OwnerOf(string name) => DeletionLog.SubjectOf(name) | long.MinValue;
 
-    public static SqlText Of(LockedProgram program) => Of(Db.Hidden(program.Tenant), [program.Instance]);
-
     public static SqlText Of(SqlText tenant, long[] instances) =>
         $"tenant = {tenant} AND instance IN {instances} AND instance IS NOT NULL";
 
     /// <summary>Narrows a condition to a page of its runs, and returns whether that is full.</summary>
-    private static async ValueTask<(SqlText, bool)> FindPageAsync(SqlTransaction read, SqlText all, int skipped = 0)
+    private static async ValueTask<(SqlText, bool)> FindPageAsync(SqlTransaction read, SqlText all)
     {
-        List<long> page = await read.QueryAsync<long>(
-            $"SELECT number FROM {ByInstance} WHERE {all} LIMIT {TransactionSize.PageRows} OFFSET {skipped}"
-        );
-        return ($"{all} AND +number IN {page.ToArray()}", page.Count == TransactionSize.PageRows);
+        SqlText page = Db.Paged($"number", StoreTable.BytesOf("iridium_run"), $"FROM {ByInstance} WHERE {all}");
+        List<long?> found = await read.QueryAsync<long?>($"SELECT CASE WHEN fits THEN number END AS run FROM {page}");
+        return ($"{all} AND +number IN {found.OfType<long>().ToArray()}", found.Contains(null));
     }
 
+    private static RowChange Change(SqlText runs, SqlText assignments) =>
+        new("iridium_run", Db.Index("iridium_run_instance"), runs, assignments);
+
     /// <summary>Takes the redelivered calls among some runs out of the inbox.</summary>
-    private static void Withdraw(SqlTransaction transaction, long tenant, SqlText runs) =>
-        transaction.Add(
+    public static RowChange Withdrawal(SqlText tenant, SqlText runs) =>
+        new(
+            "iridium_inbox",
+            SqlText.Empty,
             $"""
-            DELETE FROM iridium_inbox WHERE tenant = {tenant}
+            tenant = {tenant}
                 AND key IN (SELECT call_key FROM {ByInstance} WHERE {runs} AND {Db.Unindexed("status")} = 'queued')
             """
         );

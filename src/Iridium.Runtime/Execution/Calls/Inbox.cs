@@ -12,9 +12,6 @@ internal sealed class Inbox
     /// <summary>The bytes that queued calls may take, beyond one call of any size.</summary>
     private const int MaxBytes = 16 << 20;
 
-    /// <summary>Each queued send has a run, and the program's end cancels them all in one transaction.</summary>
-    private const int MaxSends = 12_000;
-
     private readonly OutputGate _gate;
     private readonly Journal _log;
     private readonly Queue<Call> _queue = [];
@@ -123,9 +120,6 @@ internal sealed class Inbox
     /// <summary>The part of <see cref="Bytes"/> that the program's own timers take.</summary>
     public long OwnBytes { get; private set; }
 
-    /// <summary>The queued calls of its own timers that have runs.</summary>
-    public int FiredCount { get; private set; }
-
     public bool HasUntakenResults => _untaken.Count > 0;
 
     /// <summary>The size of the results that have been added since the latest commit was taken.</summary>
@@ -136,7 +130,7 @@ internal sealed class Inbox
     /// other.
     /// </summary>
     public bool IsFull(CallMode mode, int maxCalls) =>
-        Bytes - OwnBytes >= MaxBytes || (Count >= maxCalls && (mode != CallMode.OneWay || Count >= MaxSends));
+        Bytes - OwnBytes >= MaxBytes || (mode != CallMode.OneWay && Count >= maxCalls);
 
     public bool Knows(CallKey key) => _pending.ContainsKey(key) || FindResult(key) is not null;
 
@@ -469,6 +463,6 @@ internal sealed class Inbox
         else if (call.Timer != 0 && ReferenceEquals(FindCallOfTimer(call.Timer), call))
             _queuedByTimer.Remove(call.Timer);
         if (call.Sender == 0)
-            (OwnBytes, FiredCount) = (OwnBytes + sign * call.Size, FiredCount + (call.Run == 0 ? 0 : sign));
+            OwnBytes += sign * call.Size;
     }
 }

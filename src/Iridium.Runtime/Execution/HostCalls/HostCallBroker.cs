@@ -691,11 +691,7 @@ internal sealed class HostCallBroker(
     private HostResultData SetTimer(RuntimeMachine machine, ScheduledCall timer, HostCallRequest.Send send)
     {
         ScheduledCall? replaced = Schedule.FindSchedule(timer.Recurrence);
-        // A timer has a waiting run until its call starts, and the program's end cancels them all in one transaction.
-        if (
-            replaced is null
-            && Schedule.TimerCount + Schedule.FiredCount + inbox.FiredCount >= machine.Limits.MaxTimers
-        )
+        if (replaced is null && Schedule.TimerCount >= machine.Limits.MaxTimers)
             return HostResultData.LimitExceeded(
                 $"the program has {machine.Limits.MaxTimers:N0} timers, which is its limit (iridium.limits.max-timers)"
             );

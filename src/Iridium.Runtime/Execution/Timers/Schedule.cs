@@ -33,9 +33,6 @@ internal sealed class Schedule
 
     public int TimerCount => _timers.Count;
 
-    /// <summary>The <see cref="Outgoing"/> calls of timers that have runs.</summary>
-    public int FiredCount { get; private set; }
-
     public long Bytes { get; private set; }
 
     public IEnumerable<ScheduledCall> Timers => _byDue.Select(entry => _timers[entry.Number]);
@@ -194,7 +191,6 @@ internal sealed class Schedule
     private void Account(Call outgoing, int sign)
     {
         Bytes += sign * outgoing.Size;
-        FiredCount += outgoing.Run == 0 ? 0 : sign;
         if (outgoing.Schedule == 0)
             return;
         int count = CountUndelivered(outgoing.Schedule) + sign;

@@ -16,6 +16,9 @@ public sealed class ProgramPageTests : StoreTest
 
     [Theory]
     [InlineData("disable", 6, "waiting", "cancelled")]
+    [InlineData("disable", 1, "waiting", "cancelled")]
+    [InlineData("delete", 1, "waiting", "cancelled")]
+    [InlineData("erase", 1, "waiting", "cancelled")]
     [InlineData("disable", 1, "failed", "cancelled")]
     [InlineData("delete", 6, "waiting", "cancelled")]
     [InlineData("delete", 1, "failed", "dismissed")]
@@ -54,7 +57,8 @@ public sealed class ProgramPageTests : StoreTest
                 """
                 UPDATE iridium_program SET parent_sender = 1;
                 INSERT INTO iridium_run (tenant, deployment, program, key, status, event, started_at, ended_at, cause)
-                SELECT tenant, 'app', 'app/s', 1, 'succeeded', number, published_at, published_at, data FROM iridium_event
+                SELECT tenant, 'app', 'app/s', 1, 'succeeded', number, published_at, published_at, data
+                FROM iridium_event
                 """
             );
             for (var eraser = new SubjectEraser(Store.Database, Tenant, "s"); (await eraser.ErasePageAsync()).HasMore; )
@@ -68,12 +72,12 @@ public sealed class ProgramPageTests : StoreTest
         DeploymentRecord app = await DeployAsync("app");
         for (int index = 0; index < 3; index++)
             await CreateAsync($"app/{index}", of: app);
-        AddRuns(3000, "waiting");
+        AddRuns(2000, "waiting");
         JobRecord job = (await Store.DeletionJobs.DeleteDeploymentAsync(Tenant, "app", null, Now))!;
 
         Assert.Equal(1, await Store.DeletionJobs.StepAsync(job, 256, Now));
 
-        Assert.Equal((2, 6000), (Database.Count("iridium_program"), Runs("waiting")));
+        Assert.Equal((2, 4000), (Database.Count("iridium_program"), Runs("waiting")));
     }
 
     [Fact]
@@ -104,12 +108,12 @@ public sealed class ProgramPageTests : StoreTest
     public async Task A_successor_takes_more_than_a_page_of_failures_and_its_deletion_closes_them()
     {
         ProgramRecord program = await CreateAsync("p", Ended);
-        AddRuns(3000, "failed");
+        AddRuns(Rows, "failed");
         await Store.Deletions.DeleteProgramAsync(program, isReplacement: true);
         ProgramRecord next = NewProgram("p") with { PreviousDeletion = long.MaxValue };
         await CommitAsync(Creation(next) with { HadFailures = true });
 
-        Assert.Equal(3000, Database.Count($"iridium_run WHERE status = 'failed' AND instance = {next.Instance}"));
+        Assert.Equal(Rows, Database.Count($"iridium_run WHERE status = 'failed' AND instance = {next.Instance}"));
         await Store.Deletions.DeleteProgramAsync(next);
         Assert.Equal(0, Runs("failed"));
     }
@@ -118,7 +122,7 @@ public sealed class ProgramPageTests : StoreTest
     public async Task A_program_expires_after_an_end_with_more_than_a_page_of_failures_that_nothing_can_repair()
     {
         ProgramRecord program = await CreateAsync("p");
-        AddRuns(3000, "failed");
+        AddRuns(Rows, "failed");
         Database.Execute("UPDATE iridium_run SET handler = NULL");
 
         await CommitAsync(Checkpoint(program, Ended) with { HadFailures = true });
@@ -141,18 +145,7 @@ public sealed class ProgramPageTests : StoreTest
     }
 
     [Fact]
-    public async Task The_end_of_a_program_with_all_its_timers_fits()
-    {
-        ProgramRecord program = await CreateAsync("p");
-        AddRuns(new LimitOptions().MaxTimers, "waiting");
-
-        await CommitAsync(Checkpoint(program, Ended));
-
-        Assert.Equal(0, Runs("waiting"));
-    }
-
-    [Fact]
-    public async Task Ends_that_cancel_many_runs_do_not_share_a_transaction()
+    public async Task Ends_that_share_a_transaction_cancel_many_runs()
     {
         ProgramRecord[] programs = await Task.WhenAll(Enumerable.Range(0, 12).Select(name => CreateAsync($"p{name}")));
         AddRuns(3000, "waiting");
@@ -184,22 +177,6 @@ public sealed class ProgramPageTests : StoreTest
         await SweepAsync(Now.AddYears(1));
 
         Assert.Equal((0, 0), (Database.Count("iridium_program"), Database.Count("iridium_inbox")));
-    }
-
-    [Fact]
-    public async Task A_program_has_a_limited_number_of_watches_in_each_direction()
-    {
-        ProgramId watched = (await CreateAsync("p")).Id;
-        AddWatches(9_999);
-        await CreateAsync("other");
-        ProgramId other = new(Tenant, "other");
-
-        await WatchAsync("last", other, "p");
-        await WatchAsync("last", other, "p");
-
-        await Assert.ThrowsAsync<QuotaExceededException>(() => WatchAsync("more", watched, "p"));
-        await Assert.ThrowsAsync<QuotaExceededException>(() => WatchAsync("more", other, "third"));
-        await WatchAsync("more", watched, "third");
     }
 
     [Fact]

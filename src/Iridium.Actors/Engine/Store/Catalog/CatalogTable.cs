@@ -11,7 +11,7 @@ namespace Iridium.Actors.Engine.Store;
 /// It lacks its tasks, its long texts, and all of its last failure but the time, because a page of programs could
 /// otherwise have hundreds of megabytes. So it must not be written back.
 /// </param>
-internal sealed record LockedProgram(long Instance, long Tenant, long Origin, ProgramRecord Record);
+internal sealed record LockedProgram(long Instance, long Tenant, long Origin, ProgramRecord Record, bool HasClosure);
 
 /// <summary>Reads and writes single rows of the catalog.</summary>
 internal static class CatalogTable
@@ -84,9 +84,14 @@ internal static class CatalogTable
     public static bool PrecedesOwnEvent(ProgramCommit commit) =>
         EventNames.IsOwnName(commit.Program.Id.Name) && !commit.AcceptedEvents.Any(accepted => accepted.IsNew);
 
-    /// <summary>Deletes the row of a program that is being packed, if it has the epoch.</summary>
+    /// <summary>Deletes the row of a program that is being packed, if it has the epoch and few notices.</summary>
     public static SqlStatement Remove(SqlTransaction transaction, long instance, long epoch) =>
-        transaction.Add($"DELETE FROM iridium_program WHERE instance = {instance} AND epoch = {epoch} AND {IsVisible}");
+        transaction.Add(
+            $"""
+            DELETE FROM iridium_program WHERE instance = {instance} AND epoch = {epoch} AND closure IS NULL
+                AND {IsVisible} AND NOT ({Deletions.BeyondPage([instance], RowChange.FewRows)})
+            """
+        );
 
     /// <summary>Writes the commit's epoch and state. Its runs must have been written.</summary>
     public static void Checkpoint(SqlTransaction transaction, ProgramCommit commit)
@@ -136,7 +141,8 @@ internal static class CatalogTable
             $"""
             SELECT p.tenant, p.origin, COALESCE(t.name, '') AS tenant_name, {SmallColumns},
                 NULL AS tasks, NULL AS rejection, CASE WHEN length(p.detail) < 256 THEN p.detail END AS detail,
-                substr(p.last_failure, 1, {ColumnCodec.TimeBytes:literal}) AS last_failure
+                substr(p.last_failure, 1, {ColumnCodec.TimeBytes:literal}) AS last_failure,
+                p.closure IS NOT NULL AS has_closure
             FROM iridium_program p JOIN iridium_origin o ON o.id = p.origin JOIN iridium_tenant t ON t.id = p.tenant
                 WHERE p.instance IN {instances}
             """,
@@ -144,7 +150,8 @@ internal static class CatalogTable
                 row.Long("instance"),
                 row.Long("tenant"),
                 row.Long("origin"),
-                Read(row, row.Text("tenant_name"))
+                Read(row, row.Text("tenant_name")),
+                row.Bool("has_closure")
             )
         );
     }

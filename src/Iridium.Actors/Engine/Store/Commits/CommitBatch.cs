@@ -78,13 +78,6 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             else
                 transaction.Require((await HoldOriginAsync(same)).Id);
         }
-        // Ends that change more than a page are repeated one at a time, apart from other tenants' commits.
-        foreach (PendingCommit[] ends in ByTenant(commits.Where(commit => commit.ClosesRuns && commits.Count > 1)))
-        {
-            transaction.Subject = ends;
-            SqlText surplus = Deletions.BeyondPage(ends.Select(end => end.Instance));
-            transaction.Require(transaction.Add<long>($"SELECT 1 WHERE ({surplus}) IS NULL"));
-        }
         foreach (PendingCommit commit in commits)
         {
             Guard(commit);
@@ -190,6 +183,13 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             prune();
         foreach (PendingCommit[] commits in ByTenant(accepted.Where(commit => commit.ChangesTenant)))
             WriteCatalog(commits);
+        foreach (
+            PendingCommit commit in accepted.Where(one => one is { IsPacked: false, Commit.MayHaveFailures: true })
+        )
+        {
+            transaction.Subject = commit.Alone;
+            commit.Failures = transaction.Add(RunRepairs.StateOf(commit.Instance), RunRepairs.Read);
+        }
     }
 
     private void WriteData(PendingCommit pending)
@@ -218,19 +218,11 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         if (commit.AcceptedEvents.Count > 0)
             InboxTable.Accept(transaction, commit);
         RunTable.Write(transaction, pending, options.HistoryRetention);
-        if (commit.MayHaveFailures)
-            pending.Failures = RunRepairs.ReadAfter(transaction, pending);
         if (commit.SettledHostCalls.Count > 0)
         {
             PendingCallTable.Settle(transaction, commit, options);
             RateLimitTable.Settle(transaction, commit.Program.Id, [.. commit.SettledHostCalls]);
         }
-        if (commit.DeletesPendingCalls)
-        {
-            PendingCallTable.DeleteAll(transaction, pending.Instance);
-            RateLimitTable.DeleteAll(transaction, commit.Program.Id);
-        }
-
         if (commit.WakesEvents)
             InboxTable.Wake(transaction, commit.Program.Id, commit.EventPosition);
         if (commit.WakesCallers)
@@ -290,16 +282,12 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
                 CatalogTable.Checkpoint(transaction, commit);
             if (commit.OriginBlobs is not null)
                 OriginTable.Assign(transaction, pending.Origin!, pending.Instance);
-            if (commit.State is { Status.IsFinal: true })
-                pending.WokenNotices = Notices.AnnounceEnd(
-                    transaction,
-                    TenantTable.IdOf(tenant),
-                    commit.Program.Id.Name
+            if (pending.IsPacked)
+                pending.WokenNotices = transaction.AddIndependent(
+                    Notices.Waking(TenantTable.IdOf(tenant), commit.Program.Id.Name).All
                 );
-            else if (commit.WakesCallers || commit.State?.Status == ProgramStatus.Faulted)
-                Notices.WakeCallers(transaction, commit.Program.Id);
-            if (commit.DropsWatches)
-                Notices.DeleteByTarget(transaction, TenantTable.IdOf(tenant), commit.Program.Id.Name);
+            else
+                Closure.Of(commit, options.HistoryRetention)?.Begin(transaction, pending);
         }
     }
 

@@ -101,12 +101,11 @@ internal sealed class CommitQueue(int lanes, int lanesOfTenant = 2)
 
         /// <remarks>
         /// Only optimistic commits of different tenants share a batch, because the others take longer. A second commit
-        /// of a program must see all effects of its first, so it is left for another batch. So is an end that may
-        /// have been rejected for its size.
+        /// of a program must see all effects of its first, so it is left for another batch.
         /// </remarks>
         public bool Fits(PendingCommit commit, CommitMode modeOfCommit) =>
             modeOfCommit == mode
-            && (mode == CommitMode.Optimistic || (Has(commit.Tenant) && !commit.ClosesRuns))
+            && (mode == CommitMode.Optimistic || Has(commit.Tenant))
             && Commits.Count < MaxBatchCommits
             && _bytes + commit.Bytes <= MaxBatchBytes
             && FairQueue.CostOf(_rows + commit.Rows, 0) <= TransactionSize.Bound / 2

@@ -147,6 +147,7 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
             if (commit.FailureBytes is > 0 and var kept)
                 database.Storage[commit.Tenant].AddGrowth(commit.Instance, kept);
             commit.Commit.HasWokenNotices = commit.WokenNotices?.Count > 0;
+            commit.Commit.HasStoredClosure = commit.StoredClosure?.Count > 0;
             commit.Commit.WasShort = commit.IsShort;
             commit.Commit.FailuresAfter = commit.Failures?.Rows[0];
             if (commit.Origin is { } origin)

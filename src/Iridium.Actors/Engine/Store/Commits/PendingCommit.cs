@@ -75,14 +75,11 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
         + 2 * (Commit.Runs.Count + Commit.AcceptedEvents.Count + Commit.SettledHostCalls.Count)
         + Math.Min(Snapshot?.SequenceNr ?? 0, PrunedRows)
         + (RunTable.Prunes(Commit) ? RunTable.MaxPerProgram : 0)
-        + (Commit is { Kind: CommitKind.Create, HadFailures: true } ? TransactionSize.PageRows : 0)
+        + (IsPacked || Closure.Of(Commit, retention: default) is null ? 0 : 4 * RowChange.FewRows)
         + EvictedChunks;
 
     private long PrunedRows =>
         Math.Min(2 * SegmentRows + (Commit.State?.MemoryBytes ?? 0) / HeapBytesPerEntry, SnapshotPolicy.MaxSegmentRows);
-
-    /// <summary>Whether it changes all open runs and notices of its program, which only the store can count.</summary>
-    public bool ClosesRuns => Commit.DeletesPendingCalls || (HasEnded && !IsPacked && Commit.Kind != CommitKind.Create);
 
     /// <inheritdoc cref="OutputTable.MostEvicted"/>
     public int EvictedChunks { get; init; }
@@ -147,6 +144,9 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
 
     /// <summary>Changes the notices that wait for the end of its program; null if that has not ended.</summary>
     public SqlStatement? WokenNotices { get; set; }
+
+    /// <summary>Changes a row if its <see cref="Closure"/> has rows left.</summary>
+    public SqlStatement? StoredClosure { get; set; }
 
     /// <summary>Reads its <see cref="ProgramCommit.FailuresAfter"/>.</summary>
     public SqlQuery<FailureState>? Failures { get; set; }

@@ -17,6 +17,8 @@ namespace Iridium.Actors.Engine.Store;
 /// </remarks>
 internal sealed class Deletions(SqlDatabase database)
 {
+    public static readonly Closure WithChildren = new(ForcedEnd.DeletionWithChildren, RunTable.InstanceDeleted);
+
     /// <summary>A condition on a tombstone and a program <c>c</c>.</summary>
     private static readonly SqlText IsOrphan =
         $"c.tenant = iridium_tombstone.tenant AND c.parent_sender = iridium_tombstone.sender";
@@ -60,25 +62,46 @@ internal sealed class Deletions(SqlDatabase database)
     /// <returns>The row as it was; null if it does not exist.</returns>
     public async Task<ProgramRecord?> DeleteProgramAsync(ProgramRecord program, bool isReplacement = false)
     {
-        List<LockedProgram> programs = [];
-        while (!await database.DeleteAsync(program.Id.Tenant, TryDeleteAsync).ConfigureAwait(false))
+        Closure closure = isReplacement ? WithChildren with { Ending = ForcedEnd.Replacement } : WithChildren;
+        ProgramRecord? deleted = null;
+        while (!await database.DeleteAsync(program.Id.Tenant, DeletePageAsync).ConfigureAwait(false))
             continue;
-        programs.ForEach(deleted => database.Storage.NoteChange(deleted.Record.Id.Tenant));
-        return programs.SingleOrDefault()?.Record;
+        if (deleted is not null)
+            database.Storage.NoteChange(program.Id.Tenant);
+        return deleted;
 
-        async ValueTask<bool> TryDeleteAsync(SqlTransaction transaction)
+        async ValueTask<bool> DeletePageAsync(SqlTransaction transaction)
         {
-            programs = await LockAsync(transaction, [program.Instance]);
-            if ((await TakePageAsync(transaction, programs, isReplacement: isReplacement)).Count < programs.Count)
-                return false;
-            if (isReplacement)
-                Delete(transaction, programs, isReplacement);
-            else if (await EventRouter.TryCancelAsync(transaction, programs))
-                DeleteWithChildren(transaction, programs);
-            else
-                return false;
-            return true;
+            // The sweep may finish a deletion that has begun here.
+            if (await LockAsync(transaction, [program.Instance]) is not [var locked])
+                return true;
+            deleted = locked.Record;
+            return await TakePageAsync(transaction, [locked], closure) is not []
+                && await TryDeleteAsync(transaction, locked, closure.Ending);
         }
+    }
+
+    /// <summary>Does a page of the first stored <see cref="Closure"/> whose program meets a condition.</summary>
+    /// <returns>False if there is none.</returns>
+    public Task<bool> ContinueClosureAsync(SqlAccount account, SqlText? condition = null) =>
+        database.WriteIfAnyAsync(account, "close", Closure.FirstStored(condition), async (transaction, first) =>
+        {
+            transaction.AllowReserve();
+            if (await LockAsync(transaction, first) is [{ HasClosure: true } program])
+                await Closure.ContinueAsync(transaction, program);
+            return true;
+        });
+
+    /// <summary>Finishes the stored closures of a tenant's programs, or of one.</summary>
+    /// <returns>Whether there were any.</returns>
+    public async Task<bool> FinishClosuresAsync(string tenant, long? instance = null)
+    {
+        SqlText ofProgram = SqlText.If(instance is not null, $"AND instance = {instance}");
+        SqlText condition = $"tenant = {TenantTable.IdOf(tenant)} {ofProgram}";
+        bool hadAny = false;
+        while (await ContinueClosureAsync(tenant, condition).ConfigureAwait(false))
+            hadAny = true;
+        return hadAny;
     }
 
     /// <summary>
@@ -106,6 +129,8 @@ internal sealed class Deletions(SqlDatabase database)
     /// <summary>Removes the data of all deleted programs of a tenant, and the sources that only they used.</summary>
     public async Task PurgeTenantAsync(SqlAccount account, long tenant)
     {
+        while (await ContinueClosureAsync(account, $"tenant = {tenant}").ConfigureAwait(false))
+            continue;
         while (await PurgeTenantPageAsync(account, tenant).ConfigureAwait(false))
             continue;
         await _blobs.SweepAllReleasedAsync(account, tenant).ConfigureAwait(false);
@@ -130,23 +155,39 @@ internal sealed class Deletions(SqlDatabase database)
             WHERE tenant = {TenantTable.IdOf(id.Tenant)} AND name = {id.Name} AND NOT {CatalogTable.IsVisible}
             """;
         bool wasHeld = false;
-        // A transaction may close only a page of the holder's failed runs.
+        // A transaction may close only a page of the holder's rows.
         while (await database.WriteIfAnyAsync(id.Tenant, "delete", holder, DeleteAsync).ConfigureAwait(false))
             wasHeld = true;
         return wasHeld;
 
         async ValueTask<bool> DeleteAsync(SqlTransaction transaction, long[] holders)
         {
-            List<LockedProgram> locked = await TakePageAsync(transaction, await LockAsync(transaction, holders));
-            if (locked is not [var program])
-                return true;
-            long job = await transaction.FindAsync<long>(
-                $"SELECT deleted_by FROM iridium_origin WHERE id = {program.Origin}"
-            );
-            Delete(transaction, locked);
-            transaction.Add($"UPDATE iridium_job SET succeeded = succeeded + 1 WHERE id = {job}");
+            if (await TakePageAsync(transaction, await LockAsync(transaction, holders)) is [var program])
+                await TryDeleteAsync(transaction, program, ForcedEnd.Deletion);
             return true;
         }
+    }
+
+    /// <summary>Deletes a program whose rows fit, and counts it for the job that was to delete it, if any.</summary>
+    /// <returns>False if it has cancelled a page of its events instead.</returns>
+    public static async ValueTask<bool> TryDeleteAsync(
+        SqlTransaction transaction,
+        LockedProgram program,
+        ForcedEnd ending
+    )
+    {
+        SqlQuery<long> jobs = transaction.Add<long>(
+            $"SELECT deleted_by FROM iridium_origin WHERE id = {program.Origin} AND +deleted_by IS NOT NULL"
+        );
+        await transaction.FlushAsync();
+        if (ending != ForcedEnd.DeletionWithChildren)
+            Delete(transaction, [program], ending == ForcedEnd.Replacement);
+        else if (await EventRouter.TryCancelAsync(transaction, [program]))
+            DeleteWithChildren(transaction, [program]);
+        else
+            return false;
+        jobs.Rows.ForEach(job => transaction.Add($"UPDATE iridium_job SET succeeded = succeeded + 1 WHERE id = {job}"));
+        return true;
     }
 
     /// <summary>Locks programs in order to delete them. The transaction must not have locked any row yet.</summary>
@@ -157,36 +198,47 @@ internal sealed class Deletions(SqlDatabase database)
     }
 
     /// <summary>Returns the first of some locked programs, as many as one transaction can end or delete.</summary>
-    /// <returns>None if it has closed a page of the first one's failed runs instead, which have no limit.</returns>
+    /// <param name="closure">What the caller does with them; null for <see cref="ForcedEnd.Deletion"/>.</param>
+    /// <returns>None if it has begun or continued a closure of the first one instead, which cannot be undone.</returns>
     public static async ValueTask<List<LockedProgram>> TakePageAsync(
         SqlTransaction transaction,
         List<LockedProgram> programs,
-        string reason = RunTable.InstanceDeleted,
-        bool isReplacement = false
+        Closure? closure = null
     )
     {
+        closure ??= new Closure(ForcedEnd.Deletion, RunTable.InstanceDeleted);
+        if (programs is [{ HasClosure: true } first, ..])
+            return await Closure.ContinueAsync(transaction, first, closure.Ending) ? [first] : [];
+        programs = [.. programs.TakeWhile(program => !program.HasClosure)];
         while (programs is [_, ..] && await transaction.FindAsync<bool>(BeyondPage(programs.Select(p => p.Instance))))
         {
             if (programs is [var only])
-                return await RunTable.TryShortenAsync(transaction, only, reason, isReplacement) ? [] : programs;
+            {
+                closure.Terminate(transaction, programs);
+                transaction.Add(closure.Store(only.Instance));
+            }
             programs = programs[..(programs.Count / 2)];
         }
         return programs;
     }
 
-    /// <summary>Returns a query that has a row if the end of some programs changes more than a page.</summary>
-    public static SqlText BeyondPage(IEnumerable<long> programs)
+    /// <summary>Returns a query for whether the end of some programs changes more than a page.</summary>
+    public static SqlText BeyondPage(IEnumerable<long> programs, int rows = TransactionSize.PageRows)
     {
-        SqlText each = $"SELECT 1 FROM iridium_program p {Db.ByKey} CROSS JOIN";
+        SqlText each = $"AS bytes FROM iridium_program p {Db.ByKey} CROSS JOIN";
         SqlText where = $"WHERE p.instance {Db.InFew([.. programs])} AND r.tenant = p.tenant";
+        SqlText notices = $"UNION ALL SELECT {StoreTable.BytesOf("iridium_inbox", "r")} {each} iridium_inbox r";
         return $"""
-            {each} iridium_run r {Db.Index("iridium_run_instance")} {where}
-                AND r.instance = p.instance AND (r.ended_at IS NULL OR {Db.Unindexed("r.status")} = 'failed')
-            UNION ALL {each} iridium_inbox r {Db.Index("iridium_inbox_target")} {where}
+            SELECT COUNT(*) > {rows:literal} OR COALESCE(SUM(bytes), 0) > {TransactionSize.Page:literal} FROM (
+            SELECT {StoreTable.BytesOf("iridium_run", "r")} {each} iridium_run r {Db.Index("iridium_run_instance")}
+                {where} AND r.instance = p.instance AND (r.ended_at IS NULL OR {Db.Unindexed("r.status")} = 'failed')
+            {notices} {Db.Index("iridium_inbox_target")} {where}
                 AND r.target = p.name AND r.kind IN ('watch', 'result', 'decision', 'permit')
-            UNION ALL {each} iridium_inbox r {Db.Index("iridium_inbox_awaits")} {where}
+            {notices} {Db.Index("iridium_inbox_awaits")} {where}
                 AND r.awaits = p.name AND r.state = 'waiting' AND r.kind IN ('watch', 'result')
-            LIMIT 1 OFFSET {TransactionSize.PageRows:literal}
+            UNION ALL SELECT 0 {each} iridium_program r {Db.Index("iridium_program_parent_sender")} {where}
+                AND +p.parent_sender IS NOT NULL AND r.parent_sender = COALESCE(p.sender, p.instance)
+            LIMIT {rows + 1:literal}) changed
             """;
     }
 
@@ -234,21 +286,22 @@ internal sealed class Deletions(SqlDatabase database)
     /// <param name="isReplacement">Whether the programs have ended, and a request needs their names.</param>
     public static void Delete(SqlTransaction transaction, List<LockedProgram> programs, bool isReplacement = false)
     {
-        foreach (LockedProgram child in programs.Where(IsUnnamedChild))
-        {
-            // The parent is read again, because an earlier statement may have changed it.
-            transaction.Add(
-                $"""
-                UPDATE iridium_program SET (parent, parent_sender) = (
-                    SELECT p.parent, p.parent_sender FROM iridium_program p WHERE p.instance = {child.Instance})
-                WHERE tenant = {child.Tenant} AND parent_sender = {child.Record.Sender} AND parent_sender IS NOT NULL
-                """
-            );
-        }
+        foreach (LockedProgram child in programs.Where(one => one.Record.Parent?.Sender is not null))
+            transaction.Add(PassingOfChildren(child.Record).All);
         Remove(transaction, programs, isReplacement);
-
-        static bool IsUnnamedChild(LockedProgram one) => one.Record.Parent?.Sender is not null;
     }
+
+    /// <remarks>The parent is read again, because an earlier statement may have changed it.</remarks>
+    public static RowChange PassingOfChildren(ProgramRecord child) =>
+        new(
+            "iridium_program",
+            Db.Index("iridium_program_parent_sender"),
+            $"tenant = {Owned.TenantOf(child.Instance)} AND parent_sender = {child.Sender}",
+            $"""
+            (parent, parent_sender) = (
+                SELECT p.parent, p.parent_sender FROM iridium_program p WHERE p.instance = {child.Instance})
+            """
+        );
 
     /// <summary>Deletes programs whose children the caller deletes too.</summary>
     public static void Remove(SqlTransaction transaction, List<LockedProgram> programs, bool isReplacement = false)
@@ -264,12 +317,15 @@ internal sealed class Deletions(SqlDatabase database)
             programs.Where(one => !(isReplacement && one.Record.State.Detail == DeploymentStates.WasDisabled)),
             isReplacement
         );
+        if (isReplacement)
+            programs.ForEach(program => transaction.Add(RunTable.LeavingToName(program.Record).All));
         RemoveRows(transaction, programs);
         long[] instances = [.. programs.Select(program => program.Instance)];
         foreach (LockedProgram program in programs)
-            EndWatches(transaction, program);
-        if (isReplacement)
-            programs.ForEach(program => RunTable.LeaveToName(transaction, program, RunTable.Of(program)));
+        {
+            transaction.Add(Notices.Waking($"{program.Tenant}", program.Record.Id.Name).All);
+            transaction.Add(Notices.DeletionOf($"{program.Tenant}", program.Record.Id.Name).All);
+        }
         foreach (long tenant in programs.Select(program => program.Tenant).Distinct())
             RunTable.Detach(transaction, tenant, instances);
 
@@ -311,13 +367,6 @@ internal sealed class Deletions(SqlDatabase database)
         IEnumerable<LockedProgram> active = deleted.Where(program => program.Record.State.Owner is not null);
         foreach (string tenant in active.Select(program => program.Record.Id.Tenant).Distinct())
             Revisions.Advance(transaction, tenant);
-    }
-
-    /// <summary>Notifies the program's watchers, and drops the calls that a successor would otherwise get.</summary>
-    public static void EndWatches(SqlTransaction transaction, LockedProgram program)
-    {
-        Notices.AnnounceEnd(transaction, $"{program.Tenant}", program.Record.Id.Name);
-        Notices.DeleteByTarget(transaction, $"{program.Tenant}", program.Record.Id.Name);
     }
 
     private Task<bool> PurgePageAsync(SqlAccount account, SqlText condition) =>
@@ -363,7 +412,7 @@ internal sealed class Deletions(SqlDatabase database)
         );
         if (orphans.Count == 0)
             return false;
-        var locked = await TakePageAsync(transaction, await CatalogTable.LockAsync(transaction, orphans));
+        var locked = await TakePageAsync(transaction, await CatalogTable.LockAsync(transaction, orphans), WithChildren);
         DeleteWithChildren(transaction, locked);
         Announce(transaction, locked);
         return true;

@@ -41,7 +41,7 @@ internal static class HistoryTables
             FROM iridium_program WHERE instance = {instance} AND epoch = {epoch} AND ({entry.SequenceNr} = 1
                 OR EXISTS (SELECT 1 FROM iridium_journal WHERE {Owned.ByOuter} AND sequence = {entry.SequenceNr - 1})
                 OR EXISTS (SELECT 1 FROM iridium_snapshot WHERE {Owned.ByOuter} AND sequence = {entry.SequenceNr - 1}))
-                AND {CatalogTable.IsVisible}
+                AND closure IS NULL AND {CatalogTable.IsVisible}
             """;
 
     /// <summary>Selects rows of the journal for <see cref="Read"/>.</summary>
@@ -97,7 +97,7 @@ internal static class HistoryTables
                 SELECT MAX(sequence) FROM (
                     SELECT MAX(sequence) AS sequence FROM iridium_journal WHERE {Owned.By(instance)}
                     UNION ALL SELECT MAX(sequence) FROM iridium_snapshot WHERE {Owned.By(instance)}) latest))
-                AND {fuel} IN (-1, fuel) AND {CatalogTable.IsVisible} {Db.Lock}
+                AND {fuel} IN (-1, fuel) AND closure IS NULL AND {CatalogTable.IsVisible} {Db.Lock}
             """
         );
 

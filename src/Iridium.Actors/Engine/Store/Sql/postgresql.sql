@@ -370,10 +370,12 @@ CREATE TABLE iridium_program (
     tasks BYTEA,                            -- What its tasks wait for, in JSON.
     last_failure BYTEA,
     rejection BYTEA,                        -- Why it has rejected held_version.
+    closure BYTEA,                          -- A Closure in JSON. It takes no commit until that is finished.
     PRIMARY KEY (tenant, name),
     CHECK (status IN ('running', 'idle', 'waiting', 'failing', 'stalled', 'faulted', 'completed',
         'failed', 'terminated', 'lost'))
     -- Erasure deletes name, preferred_node, waits_at, labels, crashes, detail, tasks, last_failure, rejection.
+    -- Erasure deletes closure.
 );
 -- Lists and counts by deployment and version.
 CREATE INDEX iridium_program_origin ON iridium_program (origin, status, name, old_calls);
@@ -406,6 +408,8 @@ CREATE INDEX iridium_program_tenant_wake ON iridium_program (tenant, is_parked, 
 CREATE INDEX iridium_program_ended ON iridium_program (ended_at)
     WHERE ended_at IS NOT NULL AND owner IS NULL AND wake_at IS NULL;
 CREATE INDEX iridium_program_oldest ON iridium_program (oldest_at) WHERE oldest_at IS NOT NULL;
+-- The programs whose closures are unfinished.
+CREATE INDEX iridium_program_closure ON iridium_program (tenant, name) WHERE closure IS NOT NULL;
 
 -- What programs have received, one entry for each commit. Recovery replays the entries after the latest snapshot.
 CREATE TABLE iridium_journal (

@@ -347,6 +347,7 @@ CREATE TABLE iridium_program (
     tasks BLOB,                             -- What its tasks wait for, in JSON.
     last_failure BLOB,
     rejection BLOB,                         -- Why it has rejected held_version.
+    closure BLOB,                           -- A Closure in JSON. It takes no commit until that is finished.
     UNIQUE (tenant, name),
     CHECK (status IN ('running', 'idle', 'waiting', 'failing', 'stalled', 'faulted', 'completed',
         'failed', 'terminated', 'lost'))
@@ -382,6 +383,8 @@ CREATE INDEX iridium_program_tenant_wake ON iridium_program (tenant, is_parked, 
 CREATE INDEX iridium_program_ended ON iridium_program (ended_at)
     WHERE ended_at IS NOT NULL AND owner IS NULL AND wake_at IS NULL;
 CREATE INDEX iridium_program_oldest ON iridium_program (oldest_at) WHERE oldest_at IS NOT NULL;
+-- The programs whose closures are unfinished.
+CREATE INDEX iridium_program_closure ON iridium_program (tenant, name) WHERE closure IS NOT NULL;
 
 -- What programs have received, one entry for each commit. Recovery replays the entries after the latest snapshot.
 CREATE TABLE iridium_journal (

@@ -385,7 +385,12 @@ internal sealed class InboxTable(SqlDatabase database)
                     WHERE n.tenant = {tenant} AND n.target = {target.Name} AND n.kind = 'call'
                     ORDER BY n.position, n.number LIMIT {limit:literal}
                     """,
-            _ => (SqlText)$"FROM iridium_inbox n WHERE n.tenant = {tenant} AND n.key = {notice}",
+            // A watch that its target's closure is about to drop would otherwise reach a successor.
+            _ => (SqlText)
+                $"""
+                    FROM iridium_inbox n WHERE n.tenant = {tenant} AND n.key = {notice} AND (n.kind <> 'watch'
+                        OR ({Closure.FirstStored($"tenant = n.tenant AND name = n.target")}) IS NULL)
+                    """,
         };
         int maxBytes = reading.IsLarge ? int.MaxValue : MaxSmallBytes;
         SqlText followsOther = $"""

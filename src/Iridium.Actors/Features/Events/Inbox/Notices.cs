@@ -44,8 +44,7 @@ internal sealed class Notices(SqlDatabase database)
     /// <summary>Bounds the memory of a list of watches, each of which can have large arguments.</summary>
     private const int MaxListedBytes = 1 << 20;
 
-    /// <summary>The watches of a program, and separately those that call it. Its end changes them at once.</summary>
-    public const int MaxWatches = 10_000;
+    private const int MaxListed = 10_000;
 
     /// <summary>What <see cref="Read"/> needs from a row <c>n</c>.</summary>
     public static readonly SqlText Columns =
@@ -82,23 +81,28 @@ internal sealed class Notices(SqlDatabase database)
         );
     }
 
-    /// <summary>Wakes the programs that await a program's calls. One whose call continues waits again.</summary>
-    public static void WakeCallers(SqlTransaction transaction, ProgramId callee) =>
-        transaction.Add($"{Wake(TenantTable.IdOf(callee.Tenant), callee.Name)} AND kind = 'result'");
-
     /// <summary>Makes everything due that waits for a program.</summary>
-    public static SqlStatement AnnounceEnd(SqlTransaction transaction, SqlText tenant, string ended) =>
-        transaction.AddIndependent(Wake(tenant, ended));
+    /// <param name="onlyCallers">Whether to leave its watchers. A caller whose call continues waits again.</param>
+    public static RowChange Waking(SqlText tenant, string awaited, bool onlyCallers = false) =>
+        new(
+            "iridium_inbox",
+            Db.Index("iridium_inbox_awaits"),
+            $"""
+            {AwaitsProgram} AND tenant = {tenant} AND awaits = {awaited}
+                {SqlText.If(onlyCallers, $"AND kind = 'result'")}
+            """,
+            InboxTable.MakeDue
+        );
 
-    public static void DeleteByTarget(SqlTransaction transaction, SqlText tenant, string target) =>
-        transaction.Add(DeletionOf(tenant, target));
-
-    /// <summary>Returns the statement that deletes the notices for a program.</summary>
-    public static SqlText DeletionOf(SqlText tenant, string target) =>
-        $"""
-            DELETE FROM iridium_inbox WHERE tenant = {tenant} AND target = {target}
-                AND kind IN ('watch', 'result', 'decision', 'permit', 'dismissal')
-            """;
+    /// <summary>Deletes the notices for a program, which a successor would otherwise get.</summary>
+    public static RowChange DeletionOf(SqlText tenant, string target) =>
+        new(
+            "iridium_inbox",
+            Db.Index("iridium_inbox_target"),
+            $"""
+            tenant = {tenant} AND target = {target} AND kind IN ('watch', 'result', 'decision', 'permit', 'dismissal')
+            """
+        );
 
     public static Notice Read(SqlRow row, string tenant) =>
         new(row.Named<InboxKind>("kind"), new ProgramId(tenant, row.Text("target")), row.Text("key"))
@@ -111,7 +115,7 @@ internal sealed class Notices(SqlDatabase database)
 
     /// <summary>Adds a watch unless its key exists. It is due at once unless the watched program is alive.</summary>
     /// <param name="caller">The named program that asks for it. If that has been deleted, nothing is added.</param>
-    /// <exception cref="QuotaExceededException">The tenant is full, or a program has too many watches.</exception>
+    /// <exception cref="QuotaExceededException">The tenant is full.</exception>
     public async Task WatchAsync(Notice watch, long? caller = null, long? maxStoredBytes = null)
     {
         string tenant = watch.Target.Tenant;
@@ -119,19 +123,6 @@ internal sealed class Notices(SqlDatabase database)
         await database
             .Storage.RequireRoomAsync(tenant, bytes, maxStoredBytes, "The watch", StorageNeed.Progress)
             .ConfigureAwait(false);
-        SqlText others = $"WHERE tenant = {TenantTable.IdOf(tenant)} AND kind = 'watch' AND key <> {watch.Key}";
-        SqlText last = $"LIMIT 1 OFFSET {MaxWatches - 1:literal}";
-        SqlText crowded = $"""
-            SELECT COALESCE(
-                (SELECT target FROM iridium_inbox {Db.Index("iridium_inbox_target")} {others}
-                    AND target = {watch.Target.Name} {last}),
-                (SELECT awaits FROM iridium_inbox {Db.Index("iridium_inbox_awaits")} {others}
-                    AND state = 'waiting' AND awaits = {watch.Awaits} {last}), '') AS name
-            """;
-        if (await database.FindAsync<string>(tenant, crowded).ConfigureAwait(false) is [_, ..] name)
-            throw new QuotaExceededException(
-                $"The program '{name}' has {MaxWatches:N0} watches, which is its limit. Divide them among programs."
-            );
         SqlText hasEnded = $"""
             NOT COALESCE((SELECT {StoredStatus.IsAlive("p")} FROM iridium_program p
                 WHERE p.tenant = iridium_tenant.id AND p.name = {watch.Awaits} {Db.Lock}), FALSE)
@@ -168,7 +159,7 @@ internal sealed class Notices(SqlDatabase database)
     }
 
     /// <summary>Reads the watches that will call a program, as far as their arguments fit into a megabyte.</summary>
-    public Task<IReadOnlyList<Notice>> ListWatchesAsync(ProgramId target, int limit = MaxWatches) =>
+    public Task<IReadOnlyList<Notice>> ListWatchesAsync(ProgramId target, int limit = MaxListed) =>
         database.QueryAsync(
             target.Tenant,
             $"""
@@ -182,12 +173,6 @@ internal sealed class Notices(SqlDatabase database)
             """,
             row => Read(row, target.Tenant)
         );
-
-    private static SqlText Wake(SqlText tenant, string awaited) =>
-        $"""
-            UPDATE iridium_inbox {Db.Index("iridium_inbox_awaits")} SET {InboxTable.MakeDue}
-            WHERE {AwaitsProgram} AND tenant = {tenant} AND awaits = {awaited}
-            """;
 
     private static SqlText Insert(Notice notice, SqlText isDue) =>
         $"""

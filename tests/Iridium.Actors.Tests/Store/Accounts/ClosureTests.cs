@@ -1,0 +1,200 @@
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Features.Events;
+using Iridium.Runtime.Events;
+using Iridium.Runtime.Runs;
+
+namespace Iridium.Actors.Tests.Store;
+
+/// <summary>
+/// One program has more rows than a transaction may change. <see cref="TransactionBoundAttribute"/> fails a test whose
+/// operation doesn't divide them. A commit through the writer alone stands for a node that fails right after it.
+/// </summary>
+public sealed class ClosureTests : StoreTest
+{
+    private const int Rows = 20_000;
+
+    private static readonly CatalogState Ended = new() { Status = ProgramStatus.Terminated, EndedAt = Now };
+
+    [Theory]
+    [InlineData(100_000, false)]
+    [InlineData(Rows, true)]
+    public async Task An_end_cancels_all_runs_wakes_all_watchers_and_drops_all_watches(int runs, bool crashes)
+    {
+        ProgramRecord program = await CreateAsync("p");
+        AddRuns(runs);
+        AddNotices("watch", target: "other", awaits: "p");
+        AddNotices("watch", target: "p", awaits: "other");
+        ProgramCommit end = Checkpoint(program, Ended) with { DropsWatches = true, StoppedBy = "ann" };
+
+        await (crashes ? Store.Writer.CommitAsync(end) : Store.CommitAsync(end));
+        if (crashes)
+            await SweepAsync(Now);
+
+        Assert.Equal((runs, Rows, Rows), (Runs("cancelled"), Notices("state = 'due'"), Notices("TRUE")));
+        Assert.Equal(1, Database.Scalar("SELECT COUNT(DISTINCT outcome) FROM iridium_run"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_restore_is_complete_before_the_next_run_starts(bool crashes)
+    {
+        ProgramRecord program = await CreateAsync("p");
+        AddRuns(Rows);
+        AddNotices("result", target: "other", awaits: "p");
+        AddNotices("permit", target: "p", awaits: "limit");
+        Database.Execute(
+            $"""
+            {Numbers(Rows)} INSERT INTO iridium_pending (tenant, instance, number, id, kind)
+            SELECT tenant, instance, i, 'id' || i, 'start' FROM iridium_program, n
+            """
+        );
+        ProgramCommit restore = Activation(program, 2) with
+        {
+            DeletesPendingCalls = true,
+            WakesCallers = true,
+            KeptRuns = [1, Rows],
+            SettledAt = Now,
+        };
+
+        await (crashes ? Store.Writer.CommitAsync(restore) : Store.CommitAsync(restore));
+        await CommitAsync(Activation(restore.Program, 3) with { Runs = [new ProgramRun(-1, new(), Now, 0)] });
+        await SweepAsync(Now);
+
+        Assert.Equal((Rows - 2, 3), (Runs("cancelled"), Database.Count("iridium_run WHERE ended_at IS NULL")));
+        Assert.Equal((Rows, Rows, 0), (Notices("state = 'due'"), Notices("TRUE"), Database.Count("iridium_pending")));
+    }
+
+    [Fact]
+    public async Task A_fault_wakes_all_callers_and_no_watcher()
+    {
+        ProgramRecord program = await CreateAsync("p");
+        AddNotices("result", target: "other", awaits: "p");
+        await WatchAsync("watch", program.Id, "other");
+
+        await Store.OverwriteAsync(program, new() { Status = ProgramStatus.Faulted });
+
+        Assert.Equal((Rows, 1), (Notices("state = 'due'"), Notices("kind = 'watch' AND state = 'waiting'")));
+    }
+
+    [Fact]
+    public async Task A_replacement_finishes_an_interrupted_end_before_the_successor_has_watchers()
+    {
+        ProgramRecord program = await CreateAsync("p");
+        AddNotices("watch", target: "other", awaits: "p");
+        await Store.Writer.CommitAsync(Checkpoint(program, Ended));
+
+        await Store.Deletions.DeleteProgramAsync(program, isReplacement: true);
+        await CreateAsync("p");
+        await WatchAsync("later", program.Id, "other");
+        await SweepAsync(Now);
+
+        Assert.Equal((Rows, 1), (Notices("state = 'due'"), Notices("key = 'later' AND state = 'waiting'")));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task An_interrupted_deletion_has_ended_its_program_and_the_sweep_finishes_it(int transactions)
+    {
+        await CreateAsync("app/1", of: await DeployAsync("app"));
+        AddRuns(Rows);
+        AddNotices("watch", target: "other", awaits: "app/1");
+        JobRecord job = (await Store.DeletionJobs.DeleteDeploymentAsync(Tenant, "app", null, Now))!;
+
+        for (int step = 0; step < transactions; step++)
+            await Store.DeletionJobs.StepAsync((await Store.Jobs.FindAsync(Tenant, job.Id))!, 256, Now);
+        Assert.Equal(1, Database.Count("iridium_program WHERE status = 'terminated'"));
+        await SweepAsync(Now);
+
+        Assert.Equal((Rows, Rows), (Runs("cancelled"), Notices("state = 'due'")));
+        Assert.Equal((0, 1), (Database.Count("iridium_program"), Database.Scalar("SELECT succeeded FROM iridium_job")));
+    }
+
+    [Fact]
+    public async Task A_live_program_is_deleted_with_all_its_runs_and_watches()
+    {
+        ProgramRecord program = await CreateAsync("p");
+        AddRuns(Rows);
+        AddNotices("watch", target: "other", awaits: "p");
+        AddNotices("decision", target: "p", awaits: "other");
+
+        Assert.NotNull(await Store.Deletions.DeleteProgramAsync(program));
+
+        Assert.Equal((Rows, Rows, Rows), (Runs("cancelled"), Notices("state = 'due'"), Notices("TRUE")));
+        Assert.Equal(0, Database.Count("iridium_program"));
+    }
+
+    [Fact]
+    public async Task A_watch_that_an_end_has_yet_to_drop_is_not_delivered()
+    {
+        ProgramRecord program = await CreateAsync("p");
+        AddNotices("watch", target: "p", awaits: "other");
+        Database.Execute("UPDATE iridium_inbox SET state = 'due'");
+
+        await Store.Writer.CommitAsync(Checkpoint(program, Ended) with { DropsWatches = true });
+
+        Assert.Empty((await Store.Inbox.ReadAsync(new InboxQueue(program.Id, "watch-p-9999"))).Rows);
+    }
+
+    [Fact]
+    public async Task An_expired_child_passes_all_its_children_to_its_parent()
+    {
+        ProgramRecord parent = await CreateAsync("parent");
+        var parentage = new Parentage(7, parent.Sender) { Instance = parent.Instance };
+        ProgramRecord child = await CreateAsync(NewProgram("child", Ended) with { Parent = parentage });
+        Database.Execute(
+            $"""
+            {Numbers(Rows)} INSERT INTO iridium_program
+                (tenant, name, instance, origin, created_at, epoch, status, parent, parent_sender)
+            SELECT tenant, 'c' || i, i, origin, created_at, 1, 'idle', 8, instance FROM iridium_program, n
+            WHERE instance = {child.Instance}
+            """
+        );
+
+        await SweepAsync(Now.AddYears(1));
+
+        Assert.Equal(Rows, Database.Count($"iridium_program WHERE parent = 7 AND parent_sender = {parent.Sender}"));
+    }
+
+    [Fact]
+    public async Task An_instance_with_many_watchers_ends_without_being_packed()
+    {
+        ProgramRecord program = await CreateAsync("p");
+        AddNotices("watch", target: "other", awaits: "p");
+        var packing = new Packing(new ProgramRun(1, new(), Now, 0), new PackedInstance().ToStored(), MayBeShort: false);
+
+        await CommitAsync(Checkpoint(program, Ended) with { Packing = packing });
+
+        Assert.Equal(
+            (Rows, 1),
+            (Notices("state = 'due'"), Database.Count("iridium_program WHERE ended_at IS NOT NULL"))
+        );
+    }
+
+    private static string Numbers(int count) =>
+        $"WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < {count})";
+
+    private long Runs(string status) => Database.Count($"iridium_run WHERE status = '{status}'");
+
+    private long Notices(string condition) => Database.Count($"iridium_inbox WHERE {condition}");
+
+    /// <summary>Gives the only program waiting runs of events, which outlive it.</summary>
+    private void AddRuns(int count) =>
+        Database.Execute(
+            $"""
+            {Numbers(count)} INSERT INTO iridium_run
+                (tenant, deployment, program, key, status, instance, event, started_at, cause)
+            SELECT tenant, 'app', name, i, 'waiting', instance, -i, created_at, @bytes FROM iridium_program, n
+            """,
+            [0]
+        );
+
+    private void AddNotices(string kind, string target, string awaits) =>
+        Database.Execute(
+            $"""
+            {Numbers(Rows)} INSERT INTO iridium_inbox (tenant, key, kind, target, state, awaits)
+            SELECT tenant, '{kind}-{target}-' || i, '{kind}', '{target}', 'waiting', '{awaits}' FROM iridium_program, n
+            """
+        );
+}
