@@ -1,4 +1,5 @@
 using System.Text;
+using Iridium.Actors.Features.Deployments;
 using Iridium.Actors.Features.Events;
 using Iridium.Actors.Features.Runs;
 using Iridium.Runtime.Events;
@@ -91,6 +92,37 @@ public sealed class ChangedHandlersTests : EventTest
         await ResumeAsync();
 
         await NotesAsync("a2 1");
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_discarded_repetition_under_a_new_name_is_not_a_missed_event(bool isRenamedInItsTurn)
+    {
+        await StartNodeAsync();
+        DeploymentHandle app = Client.GetDeploymentHandle("app");
+        string first = $"{Sync}\n{HandlerOf("p", "")}{HandlerOf("s", Serial)}";
+        string renamed = $"{Sync}\n{HandlerOf("p", "")}{HandlerOf("s2", Serial)}";
+        await ForceAsync(first);
+        await PublishAsync("go", 1, "a");
+        await RunsAsync(RunStatus.Succeeded, 2);
+        string id = (await Client.ListEventsAsync().SingleAsync()).Id;
+        await PublishAsync("sync", "bad", "a");
+        await RunsAsync(RunStatus.Failed, 1);
+        await PauseAsync();
+        if (!isRenamedInItsTurn)
+            await ForceAsync(renamed);
+        await app.StartRedeliveryAsync(new() { Event = id, Again = true });
+        await RunsAsync(RunStatus.Queued, 2);
+        if (isRenamedInItsTurn)
+            await ForceAsync(renamed);
+        await ResumeAsync();
+        await RunsAsync(RunStatus.Succeeded, 3);
+
+        await Client.DiscardEventsAsync(new EventQuery { Deployment = "app" });
+
+        Assert.Equal(1, Database.Count("iridium_run WHERE handler = 's2' AND status = 'cancelled'"));
+        Assert.Equal(0, (await app.PreviewRedeliveryAsync(new() { Event = id })).Count);
+        await ForceAsync(first);
+        Assert.Equal(0, (await app.PreviewRedeliveryAsync(new() { Event = id })).Count);
     }
 
     [Fact]

@@ -148,6 +148,22 @@ internal sealed class EventRouter(SqlDatabase database)
         );
     }
 
+    /// <summary>Files the earlier runs of a repeated event under the new name of their handler.</summary>
+    /// <remarks>Alone under that name, a repetition that is discarded would look like a missed event.</remarks>
+    public static void Rename(SqlTransaction transaction, RoutedEvent routed, Choice choice)
+    {
+        if (!routed.IsRedelivered || choice.Replaced is not { } former || former.Handler == choice.Route.Function)
+            return;
+        transaction.Add(
+            $"""
+            UPDATE iridium_run {Db.Index("iridium_run_event")} SET handler = {choice.Route.Function}
+            WHERE tenant = {routed.Tenant} AND event = {routed.Number} AND handler = {former.Handler}
+                AND {Db.Unindexed("deployment")} = {choice.Route.Deployment}
+                AND {Db.Unindexed("status")} IN ('succeeded', 'cancelled')
+            """
+        );
+    }
+
     /// <summary>Cancels the events of programs that the transaction has locked, or a page of them.</summary>
     /// <returns>False if there may be more. The caller must then leave the programs to another transaction.</returns>
     public static ValueTask<bool> TryCancelAsync(SqlTransaction transaction, List<LockedProgram> programs)
@@ -335,6 +351,7 @@ internal sealed class EventRouter(SqlDatabase database)
         {
             IsRedelivered = waiting.Exists(one => one.IsRedelivered),
         };
+        chosen.ForEach(choice => Rename(transaction, routed, choice));
         List<Waiting> dropped = [.. waiting];
         var subject = new ProgramId(row.Target.Tenant, logged.InstanceIn(current.Deployment));
         List<string> targets = [subject.Name];
