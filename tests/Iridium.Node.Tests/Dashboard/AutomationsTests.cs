@@ -677,6 +677,56 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
     }
 
     [Fact]
+    public async Task A_run_of_a_removed_handler_is_not_offered_to_one_that_has_had_its_event()
+    {
+        const string Kept = "from iridium import on\n@on('invoice.created')\ndef count(event): pass\n";
+        const string Removed = "@on('invoice.created')\ndef book(event): 1 / 0";
+        IridiumClient client = host.Application.Acme.ForTenant("removed");
+        using HttpClient http = await host.LogInAsync("removed");
+        await client.DeployAsync("ledger", new ProgramSource(Kept + Removed, "ledger.py"));
+        await PublishAsync(client, "invoice.created", 0);
+        await UntilAsync(client, RunStatus.Failed, 1);
+        await UntilAsync(client, RunStatus.Succeeded, 1);
+        RunDescription failed = await client.ListRunsAsync(new() { Status = RunStatus.Failed }).SingleAsync();
+
+        await client.DeployAsync("ledger", new ProgramSource(Kept, "ledger.py"));
+
+        string page = TextOf(await http.GetStringAsync($"activity?run={failed.Number}"));
+        Assert.DoesNotContain("Start anew", page);
+        Assert.Contains("can only be dismissed", page);
+    }
+
+    [Fact]
+    public async Task The_failed_timer_of_a_child_that_has_ended_can_only_be_dismissed()
+    {
+        const string Child = "from iridium import send\ndef ring(): 1 / 0\ndef arm(): send(ring, after=0.01)";
+        const string Parent = """
+            from iridium import on, start
+            import child
+            @on('invoice.created', per='subject')
+            def book(event): start(child, name='kid').arm()
+            """;
+        IridiumClient client = host.Application.Acme.ForTenant("orphan");
+        using HttpClient http = await host.LogInAsync("orphan");
+        var modules = new Dictionary<string, Palladium.PythonModule> { ["child"] = new(Child, "child.py") };
+        await client.DeployAsync("ledger", new ProgramSource(Parent, "ledger.py") { Modules = modules });
+        await PublishAsync(client, "invoice.created", 0);
+        await UntilAsync(client, RunStatus.Failed, 1);
+        RunDescription failed = await client.ListRunsAsync(new() { Status = RunStatus.Failed }).SingleAsync();
+        Assert.Contains("Retry", TextOf(await http.GetStringAsync($"activity?run={failed.Number}")));
+
+        await client.GetProgram(failed.Program).TerminateAsync();
+
+        string page = TextOf(await http.GetStringAsync($"activity?run={failed.Number}"));
+        Assert.DoesNotMatch("Retry|Start anew", page);
+        Assert.Matches("Dismiss .* can only be dismissed", page);
+        var error = await Assert.ThrowsAsync<RetryRejectedException>(() =>
+            client.GetProgram(failed.Program).RetryAsync()
+        );
+        Assert.Contains("can only be dismissed", error.Message);
+    }
+
+    [Fact]
     public async Task Every_page_calls_a_recipe_by_its_title()
     {
         IridiumClient client = host.Application.Acme.ForTenant("titles");

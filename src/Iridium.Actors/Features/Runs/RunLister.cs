@@ -44,6 +44,15 @@ internal sealed class RunLister(string tenant, ClientContext context)
         return Array.Find(found, one => one.Number == number);
     }
 
+    /// <summary>Returns whether a run belongs to a child that has ended. No repair gives that a successor.</summary>
+    public async Task<bool> IsOfEndedChildAsync(ListedRun run, CancellationToken cancellationToken)
+    {
+        var id = new ProgramId(tenant, run.Program);
+        return id.Deployment != run.Deployment
+            && await context.UseStoreAsync(store => store.FindProgramAsync(id), cancellationToken).ConfigureAwait(false)
+                is not { State.Status.IsFinal: false };
+    }
+
     /// <inheritdoc cref="RunTable.CountOpenAsync"/>
     public Task<IReadOnlyList<OpenRuns>> CountOpenAsync(CancellationToken cancellationToken) =>
         context.UseStoreAsync(store => store.Runs.CountOpenAsync(tenant), cancellationToken);

@@ -103,7 +103,7 @@ internal static class RepairActions
         Deployment? current = await visit.Client.GetDeploymentAsync(name, visit.Cancellation);
         foreach (ListedRun last in failed.DistinctBy(run => run.Program))
         {
-            if (RunView.ExplainLoss(last, current, []) is not null)
+            if (RunView.HasLostHandler(last, current))
                 continue;
             var succeeded = new RunSelection(1, Program: last.Program, Status: RunStatus.Succeeded);
             ListedRun[] latest = await ListAsync(succeeded);

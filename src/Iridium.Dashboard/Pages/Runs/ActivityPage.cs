@@ -23,6 +23,9 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
 
     private const int MaxDataLength = 20_000;
 
+    /// <summary>The results of <see cref="RunView.ExplainLossAsync"/>, by the number of the run.</summary>
+    private readonly Dictionary<long, string?> _losses = [];
+
     /// <summary>The statuses that the filter offers.</summary>
     private RunStatus?[] Statuses =>
         visit.SeesCluster
@@ -274,6 +277,7 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
         {
             ListedRun run = await visit.Client.Runs.FindAsync(number, visit.Cancellation)
                 ?? throw Visit.NotFound("This run is no longer kept.");
+            await ExplainLossesAsync([run]);
             return $"""<ol class="story">{Entry(run)}</ol>""";
         }
         var query = new EventQuery
@@ -294,6 +298,7 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
             return await NothingFoundAsync(subject);
         LoggedEvent[] events = [.. found.Take(ShortPageSize)];
         ILookup<long?, ListedRun> runs = await ReadRunsAsync(events);
+        await ExplainLossesAsync(runs.SelectMany(same => same).Concat(others));
         List<(DateTimeOffset Time, Html Entry)> entries =
         [
             .. Enumerable
@@ -366,12 +371,20 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
         run.Run is { EndedAt: null, DueAt: { } due } ? due : run.Run.StartedAt;
 
     private Html Entry(ListedRun run) =>
-        Entry($"run {run.Number}", RunView.CauseOf(run), TimeOf(run), None, Render(run, [], isOvertaken: false));
+        Entry($"run {run.Number}", RunView.CauseOf(run), TimeOf(run), None, Render(run, isOvertaken: false));
 
-    private Html Render(ListedRun run, IEnumerable<ListedRun> ofEvent, bool isOvertaken)
+    private async Task ExplainLossesAsync(IEnumerable<ListedRun> runs)
     {
-        Deployment? current = automations.Find(one => one.Name == run.Deployment);
-        string? obstacle = RunView.ExplainLoss(run, current, ofEvent) ?? (isOvertaken ? RunView.Overtaken : null);
+        foreach (ListedRun run in runs.Where(one => one.Run.IsOpenFailure))
+        {
+            Deployment? current = automations.Find(one => one.Name == run.Deployment);
+            _losses[run.Number] = await RunView.ExplainLossAsync(visit, run, current);
+        }
+    }
+
+    private Html Render(ListedRun run, bool isOvertaken)
+    {
+        string? obstacle = _losses.GetValueOrDefault(run.Number) ?? (isOvertaken ? RunView.Overtaken : null);
         return RunView.Render(visit, run, TitleOf(run.Deployment), obstacle);
     }
 
@@ -391,7 +404,7 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
                 : None;
             return $"""<li class="run row silence"><span class="grow muted">{why.Text}</span>{action}</li>""";
         });
-        Html outcomes = Each(runs, run => Render(run, runs, isOvertaken(run)));
+        Html outcomes = Each(runs, run => Render(run, isOvertaken(run)));
         return Entry(
             $"event {logged.Number}",
             EventNames.IsSystem(logged.Type) ? HeadlineOf(logged) : RunView.TypeOf(logged.Type),

@@ -14,19 +14,23 @@ internal static class RunView
         "This run cannot continue, because the automation has since done other work for its subject.";
 
     private const string HandlerGone = "This run cannot continue, because the automation no longer has its handler.",
-        NoHeir = "This run can only be dismissed, because no handler has taken the place of its own.";
+        NoHeir = "This run can only be dismissed, because no handler has taken the place of its own.",
+        ChildEnded = "This run can only be dismissed, because the child that it belongs to has ended.";
 
-    /// <summary>Says that a deploy has renamed or removed a run's handler, which prevents its retry; or null.</summary>
-    /// <param name="ofEvent">The runs of its event, as far as they are known.</param>
-    public static string? ExplainLoss(ListedRun run, Deployment? current, IEnumerable<ListedRun> ofEvent)
+    /// <summary>Returns whether a deploy has renamed or removed a run's handler, which prevents its retry.</summary>
+    public static bool HasLostHandler(ListedRun run, Deployment? current) =>
+        run.Run.Cause is { Trigger: "Event" } cause
+        && current?.Triggers.All(one => one.Handler != cause.Function) == true;
+
+    /// <summary>Says that an open failure has lost its handler or its program, and what is left; or null.</summary>
+    public static async Task<string?> ExplainLossAsync(Visit visit, ListedRun run, Deployment? current)
     {
-        var cause = run.Run.Cause;
-        if (cause.Trigger != "Event" || current?.Triggers.All(one => one.Handler != cause.Function) != true)
-            return null;
-        var done = ofEvent.Where(one => one.Deployment == run.Deployment && one.Run.Status == RunStatus.Succeeded);
-        var free = current.Triggers.ExceptBy(done.Select(one => one.Run.Cause.Function), one => one.Handler);
-        bool hasHeir = free.Any(one => EventNames.Matches(one.EventType ?? EventNames.ScheduleType, cause.EventType));
-        return hasHeir ? HandlerGone : NoHeir;
+        // A disabled automation has no preview, and its failures are being cancelled.
+        if (current?.State != DeploymentState.Disabled && HasLostHandler(run, current))
+            return await RedeliveryActions.CanStartAnewAsync(visit, run) ? HandlerGone : NoHeir;
+        // A send starts anew in its target.
+        bool isLost = run.Run.Target is null && await visit.Client.Runs.IsOfEndedChildAsync(run, visit.Cancellation);
+        return isLost ? ChildEnded : null;
     }
 
     /// <summary>Links to the timeline that has a run.</summary>
@@ -277,7 +281,10 @@ internal static class RunView
             run.Run.IsOpenFailure,
             Button(visit.Link("dismiss", ("name", run.Program)), "Dismiss", question, "small")
         );
-        Html anew = When(obstacle != NoHeir, RedeliveryActions.RenderAnewButton(visit, run, "small"));
+        Html anew = When(
+            obstacle is not (NoHeir or ChildEnded),
+            RedeliveryActions.RenderAnewButton(visit, run, "small")
+        );
         // No retry continues a send.
         if (obstacle is not null || run.Run.Target is not null)
             return $"{debug}{dismiss}{anew}";
