@@ -101,6 +101,23 @@ public sealed class CutOffNodeSpec : MultiNodeSpec
 
     [Trait("Category", "Long")]
     [Fact]
+    public async Task A_change_of_limits_does_not_wait_the_timeout_of_a_call_for_it()
+    {
+        _faults[0].Before = _ => _silence.Task;
+        // This stands for a read that hangs, so that the member does not acknowledge the change.
+        await _oldest.Services.Tenants["acme"].Loading.WaitAsync();
+        await TestNode.Until(() => !_other.Services.Membership.View.Leases.Contains(_oldest.Services.Id));
+        _other.Services.Options.Node.ListTimeout = TimeSpan.FromMilliseconds(100);
+        _other.Services.Options.Limits.CallTimeout = TestNode.Patience;
+
+        Task change = _other.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxConcurrentJobs = 1 });
+
+        await change.WaitAsync(TestNode.Patience / 3);
+        Assert.True(_other.Services.Membership.View.Find("oldest")?.IsReachable);
+    }
+
+    [Trait("Category", "Long")]
+    [Fact]
     public async Task Nothing_moves_after_a_general_outage_even_if_one_node_returns_later()
     {
         ProgramHandle durable = await StartOnOldestAsync("counter", "kept");
