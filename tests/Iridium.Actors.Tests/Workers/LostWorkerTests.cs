@@ -27,16 +27,23 @@ public sealed class LostWorkerTests
     }
 
     [Theory]
-    [InlineData("Dedicated", "OverLimit", 10_000_000)]
-    [InlineData("Dedicated", "Killed", 0)]
-    [InlineData("Shared", "OverLimit", 0)]
-    public void The_request_that_ends_its_tenants_own_worker_pays_for_its_CPU_time(string kind, string end, long fuel)
+    [InlineData("Dedicated", "OverLimit", false, 10_000_000)]
+    [InlineData("Dedicated", "Killed", false, 0)]
+    [InlineData("Shared", "OverLimit", false, 0)]
+    [InlineData("Shared", "OverLimit", true, 10_000_000)]
+    [InlineData("Shared", "Killed", true, 0)]
+    public void A_request_that_ends_a_worker_pays_for_its_CPU_time_unless_that_may_be_another_tenants(
+        string kind,
+        string end,
+        bool isAlone,
+        long fuel
+    )
     {
         var worker = new Worker(1 << 20) { Key = Key with { Kind = Enum.Parse<IsolationKind>(kind) } };
         worker.Connect(new Silent(), new WorkerReady("", null));
         List<long> billed = [];
         for (int count = 0; count < 2; count++)
-            worker.Send("acme", new Examine(Blob.Of(new byte[1])), (answer, _) => billed.Add(answer.Fuel));
+            worker.Send("acme", new Examine(Blob.Of(new byte[1])), (answer, _) => billed.Add(answer.Fuel), isAlone);
         var watch = new WorkerWatch(TimeSpan.FromSeconds(30));
         foreach (int seconds in (int[])[5, 7])
             watch.Inspect(Key.Role, Key.HeapBytes, worker.ReadLoad(), TimeSpan.FromSeconds(seconds), privateBytes: 0);

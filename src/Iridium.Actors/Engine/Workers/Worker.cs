@@ -48,7 +48,7 @@ internal sealed record WorkerLost(string Reason, bool HadStarted, bool WasRunnin
 {
     public WorkerEnd End { get; init; }
 
-    /// <summary>Whether a tenant has ended its own worker, and so pays for the work that is lost.</summary>
+    /// <summary>Whether the tenant pays for the lost work, because it alone was running in the worker.</summary>
     public bool IsBilled { get; init; }
 }
 
@@ -260,9 +260,11 @@ internal sealed class Worker(int maxFrameBytes)
         }
         foreach (Pending pending in sent)
         {
-            double seconds = isBilled && pending.Message.Id == Running.Id ? Running.CpuTime.TotalSeconds : 0;
+            // A shared worker's CPU time is no request's own, unless that has run alone.
+            WorkerLost own = lost with { IsBilled = isBilled || end == WorkerEnd.OverLimit && pending.IsAlone };
+            double seconds = own.IsBilled && pending.Message.Id == Running.Id ? Running.CpuTime.TotalSeconds : 0;
             long fuel = (long)Math.Round(seconds / SecondsPerFuel);
-            pending.Handler!(lost with { WasRunning = true, WasAlone = pending.IsAlone, Fuel = fuel }, null);
+            pending.Handler!(own with { WasRunning = true, WasAlone = pending.IsAlone, Fuel = fuel }, null);
         }
         foreach (Pending pending in waiting)
             pending.Handler?.Invoke(lost, null);
