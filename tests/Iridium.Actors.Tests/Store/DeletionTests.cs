@@ -228,7 +228,10 @@ public sealed class DeletionTests : StoreTest
         Assert.Equal(1, Database.Count("iridium_origin"));
 
         async Task<string> KeptAsync() =>
-            string.Join(' ', (await Store.Deployments.ListVersionsAsync(Tenant, "cart")).Select(one => one.Version));
+            string.Join(
+                ' ',
+                (await Store.Deployments.ListVersionsAsync(Tenant, "cart", 0, 99)).Select(one => one.Version)
+            );
     }
 
     private async Task<JobRecord> StartAsync(bool isTenant) =>

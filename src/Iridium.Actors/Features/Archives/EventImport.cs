@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Events;
+using Iridium.Actors.Features.Failures;
 using Iridium.Actors.Features.Runs;
 using Iridium.Runtime.Runs;
 
@@ -82,6 +83,8 @@ internal sealed class EventImport(SqlDatabase database, long tenant)
             WHERE iridium_run.status = 'queued' AND excluded.ended_at IS NULL AND excluded.instance IS NOT NULL
             """
         );
+        if (run.Status == RunStatus.Failed)
+            FailureInbox.AppendImported(transaction, $"FROM iridium_run WHERE {isRun}");
         if (run.Status is not (RunStatus.Running or RunStatus.Waiting or RunStatus.Failed))
             return;
         // Without its program, nothing would ever finish the run, and release its event.

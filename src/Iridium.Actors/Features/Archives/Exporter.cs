@@ -212,13 +212,14 @@ internal sealed class Exporter(
     /// <summary>Writes the versions of a deployment that the archive does not have yet.</summary>
     private async Task WriteVersionsAsync(string deployment)
     {
-        IReadOnlyList<DeploymentRecord> versions = await store
-            .Deployments.ListVersionsAsync(tenant, deployment)
-            .ConfigureAwait(false);
-        foreach (DeploymentRecord version in versions)
+        int written = _latestVersions.GetValueOrDefault(deployment);
+        var versions = Paging.ReadAllAsync<DeploymentRecord>(
+            pageSize: 1,
+            last => store.Deployments.ListVersionsAsync(tenant, deployment, last?.Version ?? written, Page),
+            cancellationToken
+        );
+        await foreach (DeploymentRecord version in versions.ConfigureAwait(false))
         {
-            if (version.Version <= _latestVersions.GetValueOrDefault(deployment))
-                continue;
             await WriteCodeAsync(version.Template).ConfigureAwait(false);
             var record = new ArchivedVersion
             {

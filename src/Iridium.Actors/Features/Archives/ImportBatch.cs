@@ -71,7 +71,7 @@ internal sealed class ImportBatch
 
     public void AddVersion(DeploymentRecord version)
     {
-        Count(version.Schedules?.Length ?? 0);
+        Count((version.Handlers?.Length ?? 0) + (version.Schedules?.Length ?? 0));
         Versions.Add(version);
     }
 

@@ -1,7 +1,6 @@
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Deployments;
-using Iridium.Actors.Features.Failures;
 using Iridium.Actors.Features.Pauses;
 using Iridium.Actors.Features.Recipes;
 
@@ -20,7 +19,6 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     private readonly CancellationTokenSource _disposed = new();
     private readonly long _id = PauseTable.NewId();
     private readonly ImportTable _imports = new(database);
-    private readonly Dictionary<string, DeploymentState> _states = [];
     private Task? _renewing;
     private long _stagedBatches;
     private bool _hasFilledTenant;
@@ -76,8 +74,12 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     /// <inheritdoc cref="TenantSettings.WriteAsync" path="/returns"/>
     public async Task<List<string>> PublishAsync()
     {
+        ValueTask<bool> Release(SqlTransaction write) =>
+            BlobTable.ReleaseSurplusAsync(write, TenantId, (BlobOwnerKind.Import, $"{_id}"));
         try
         {
+            while (await database.WriteAsync(tenant, "blob", Release).ConfigureAwait(false))
+                continue;
             return await database.WriteAsync(tenant, "import", WritePublicationAsync).ConfigureAwait(false);
         }
         catch (StoreUnavailableException outage)
@@ -118,9 +120,6 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             throw Invalid($"The name '{name}' belongs to both a deployment and a program that another one started");
         if (Events.Mismatch is { } id)
             throw Invalid($"The waiting event '{id}' differs from the one in the log");
-        foreach ((string deployment, DeploymentState state) in _states)
-            new DeploymentStates(database).Write(transaction, TenantId, deployment, state);
-        FailureInbox.AppendImported(transaction, TenantId);
         transaction.Add(
             $"UPDATE iridium_tenant SET link_epoch = {LinkEpoch} WHERE id = {TenantId} AND link_epoch < {LinkEpoch}"
         );
@@ -181,7 +180,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         foreach (DeploymentRecord version in versions)
         {
             if (version.State != DeploymentState.Active)
-                _states[version.Name] = version.State;
+                new DeploymentStates(database).Write(transaction, TenantId, version.Name, version.State);
             transaction.Add(DeploymentTable.Insert(TenantId, version));
         }
         foreach (string deployment in versions.Select(version => version.Name).Distinct())

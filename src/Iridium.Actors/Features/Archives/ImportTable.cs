@@ -222,6 +222,8 @@ internal sealed class ImportTable(SqlDatabase database)
                 return false;
             if (await RemoveRowsAsync(transaction, tenant))
                 return true;
+            if (await BlobTable.ReleaseSurplusAsync(transaction, tenant, (BlobOwnerKind.Import, $"{id}")))
+                return true;
             bool isProvisional = await transaction.FindAsync<bool>(
                 $"SELECT is_provisional FROM iridium_tenant WHERE id = {tenant}"
             );
@@ -235,7 +237,7 @@ internal sealed class ImportTable(SqlDatabase database)
     /// <returns>Whether there may be more.</returns>
     private static async ValueTask<bool> RemoveRowsAsync(SqlTransaction transaction, long tenant)
     {
-        foreach (string table in (string[])["iridium_inbox", "iridium_run", "iridium_event"])
+        foreach (string table in (string[])["iridium_inbox", "iridium_run", "iridium_event", "iridium_occurrence"])
         {
             if (await transaction.DeletePageAsync(table, $"tenant = {tenant}"))
                 return true;

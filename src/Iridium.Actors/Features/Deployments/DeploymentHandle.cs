@@ -81,7 +81,7 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         await RequireAsync(store, null).WaitAsync(cancellationToken).ConfigureAwait(false);
         IAsyncEnumerable<DeploymentRecord> records = Paging.ReadAllAsync<DeploymentRecord>(
-            ClientContext.Page,
+            pageSize: 1,
             last => store.Deployments.ListVersionsAsync(tenant, name, last?.Version ?? after, ClientContext.Page),
             cancellationToken
         );
@@ -98,7 +98,7 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
         List<Deployment> versions = [];
-        foreach (DeploymentRecord record in records.Reverse())
+        foreach (DeploymentRecord record in records)
             versions.Add(await node.Catalog.DescribeAsync(record).ConfigureAwait(false));
         return versions.Count > 0 ? versions : throw NotFound(null);
     }

@@ -27,12 +27,6 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
     /// <summary>A node keeps all handlers of a tenant in memory, and compares each of them with each event.</summary>
     public const int MaxHandlerBytes = 4 << 20;
 
-    private static SqlText Latest(SqlText tenant) =>
-        $"""
-            FROM iridium_deployment d WHERE tenant = {tenant} AND version = (
-                SELECT MAX(v.version) FROM iridium_deployment v WHERE v.tenant = d.tenant AND v.name = d.name)
-            """;
-
     private static SqlText Select(string tenant, SqlText? rows = null) =>
         $"""
             SELECT CAST({tenant} AS TEXT) AS tenant, name, version, template, image, deployed_at, schedules,
@@ -40,9 +34,6 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
                 {DeploymentStates.Of($"d.tenant", $"d.name")} AS deployment_state
             FROM iridium_deployment d WHERE {rows ?? (SqlText)$"tenant = {TenantTable.IdOf(tenant)}"}
             """;
-
-    public static SqlText SelectVersions(string tenant, string name) =>
-        $"{Select(tenant)} AND name = {name} ORDER BY version";
 
     public static SqlText Origins(string tenant, string name) =>
         $"FROM iridium_origin o WHERE o.tenant = {TenantTable.IdOf(tenant)} AND o.deployment = {name}";
@@ -88,10 +79,12 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
                 WHERE tenant = {tenant} AND name = {name} AND version = {version}
                 """
             );
+            SqlText isPrevious = $"tenant = {tenant} AND name = {name} AND version = {version - 1}";
+            transaction.Add($"UPDATE iridium_deployment SET stall = NULL WHERE {isPrevious} AND stall IS NOT NULL");
             RecipeTable.ForgetEarlierOffers(transaction, tenant, name);
             await ScheduleTable.AlignAsync(transaction, tenant, name, deployment.DeployedAt);
             await new Redeliveries(database).CatchUpAsync(transaction, tenant, deployment);
-            VersionPruning.Schedule(transaction, tenant, deployment, options.KeptVersions);
+            VersionPruning.Schedule(transaction, tenant, name, version - options.KeptVersions);
             Revisions.Advance(transaction, deployment.Tenant);
             return true;
         });
@@ -99,7 +92,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
     /// <summary>Fails a transaction that has added too many handlers. It must hold the tenant's lock.</summary>
     public static async ValueTask LimitHandlersAsync(SqlTransaction transaction, long tenant)
     {
-        SqlText bytes = $"SELECT SUM(octet_length(handlers)) {Latest($"{tenant}")}";
+        SqlText bytes = $"SELECT SUM(octet_length(handlers)) {OriginTable.Latest($"{tenant}")}";
         if (await transaction.FindAsync<long>(bytes) > MaxHandlerBytes)
             throw new QuotaExceededException(
                 nameof(MaxHandlerBytes),
@@ -141,26 +134,25 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
     /// <summary>Reads one page of latest versions, ordered by name.</summary>
     public Task<IReadOnlyList<DeploymentRecord>> ListAsync(string tenant, string? after, int limit)
     {
-        SqlText next = $"{Latest(TenantTable.IdOf(tenant))} AND name > {after ?? ""} ORDER BY name";
+        SqlText next = $"{OriginTable.Latest(TenantTable.IdOf(tenant))} AND name > {after ?? ""} ORDER BY name";
         SqlText page = Db.Page("iridium_deployment", "d", next, limit);
         return database.QueryAsync(tenant, $"{Select(tenant, page)} ORDER BY name", Read);
     }
 
-    /// <summary>Reads all versions, the oldest first.</summary>
-    public Task<IReadOnlyList<DeploymentRecord>> ListVersionsAsync(string tenant, string name) =>
-        database.QueryAsync(tenant, SelectVersions(tenant, name), Read);
-
     /// <summary>Reads one page of versions, the oldest first.</summary>
     public Task<IReadOnlyList<DeploymentRecord>> ListVersionsAsync(string tenant, string name, int after, int limit) =>
-        database.QueryAsync(
-            tenant,
-            $"{Select(tenant)} AND name = {name} AND version > {after} ORDER BY version LIMIT {limit}",
-            Read
-        );
+        ListVersionsAsync(tenant, name, $"AND version > {after} ORDER BY version", limit);
 
-    /// <summary>Reads the latest versions, the newest first.</summary>
+    /// <summary>Reads one page of the latest versions, the oldest first.</summary>
     public Task<IReadOnlyList<DeploymentRecord>> ListLatestVersionsAsync(string tenant, string name, int limit) =>
-        database.QueryAsync(tenant, $"{Select(tenant)} AND name = {name} ORDER BY version DESC LIMIT {limit}", Read);
+        ListVersionsAsync(tenant, name, $"ORDER BY version DESC", limit);
+
+    private Task<IReadOnlyList<DeploymentRecord>> ListVersionsAsync(string tenant, string name, SqlText rest, int limit)
+    {
+        SqlText next = $"FROM iridium_deployment d WHERE tenant = {TenantTable.IdOf(tenant)} AND name = {name} {rest}";
+        SqlText page = Db.Page("iridium_deployment", "d", next, limit);
+        return database.QueryAsync(tenant, $"{Select(tenant, page)} ORDER BY version", Read);
+    }
 
     /// <summary>
     /// Returns the versions that programs which have not ended are on, in ascending order, without counting the
@@ -196,9 +188,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
                 JOIN iridium_origin o ON o.id = p.origin WHERE o.deleted_by IS NULL
                 UNION ALL
                 SELECT d.tenant, d.name, d.version, d.template, 0, 0
-                FROM iridium_deployment d
-                WHERE NOT EXISTS (SELECT 1 FROM iridium_deployment later
-                    WHERE later.tenant = d.tenant AND later.name = d.name AND later.version > d.version)
+                FROM iridium_deployment d WHERE {OriginTable.IsLatest}
             ) u JOIN iridium_tenant t ON t.id = u.tenant
             WHERE t.deleted_by IS NULL AND NOT t.is_importing
             GROUP BY t.name, u.deployment, u.version, u.template, u.old_calls
@@ -223,6 +213,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
         );
 
     /// <summary>Deletes all versions. The caller holds the tenant's lock, and advances the revision.</summary>
+    /// <remarks>If there can be many, <see cref="VersionPruning.TrimAsync"/> must come first.</remarks>
     public static SqlStatement Delete(SqlTransaction transaction, long tenant, string name)
     {
         SqlStatement deletion = BlobTable.DeleteReferences(
@@ -240,8 +231,12 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
     public static async ValueTask<bool> DeletePageAsync(SqlTransaction transaction, long tenant)
     {
         // Without the order, each version could stand for another deployment that has thousands.
-        SqlText first = $"SELECT name FROM iridium_deployment WHERE tenant = {tenant} ORDER BY name LIMIT 256";
-        List<string> names = await transaction.QueryAsync<string>(first);
+        SqlText first = $"FROM iridium_deployment d WHERE tenant = {tenant} ORDER BY name";
+        List<string> names = await transaction.QueryAsync<string>(
+            $"SELECT name FROM iridium_deployment d WHERE {Db.Page("iridium_deployment", "d", first, 256)} ORDER BY 1"
+        );
+        if (names is [.., var last] && await VersionPruning.TrimAsync(transaction, tenant, last))
+            return true;
         foreach (string name in names.Distinct())
             Delete(transaction, tenant, name);
         return names.Count > 0;

@@ -20,32 +20,57 @@ internal sealed class VersionPruning(SqlDatabase database, DateTimeOffset now, T
     private static readonly SqlText Origins =
         $"FROM iridium_origin o WHERE o.tenant = d.tenant AND o.deployment = d.name AND o.version = d.version";
 
+    private static readonly SqlText HasPrograms =
+        $"((SELECT 1 {Origins} AND EXISTS (SELECT 1 FROM iridium_program WHERE origin = o.id) LIMIT 1) IS NOT NULL)";
+
     /// <summary>Keeps a very short retention from having a version checked in every sweep.</summary>
     private static readonly TimeSpan MinCheckInterval = TimeSpan.FromMinutes(1);
 
     /// <summary>Bounds how late a version is found to be unused when the retention is long.</summary>
     private static readonly TimeSpan MaxCheckInterval = TimeSpan.FromHours(1);
 
-    private sealed record Candidate(long Tenant, string Name, long Version);
+    private sealed record Candidate(long Tenant, string Name, long Version, bool IsNew);
 
     private sealed record Usage(DateTimeOffset? UnusedSince, DateTimeOffset? AwaitedAt, bool WasUsed, bool IsInUse);
 
-    /// <summary>Has the sweep check the versions that a new one has pushed out of those that are always kept.</summary>
-    public static void Schedule(SqlTransaction transaction, long tenant, DeploymentRecord added, int keptVersions) =>
-        transaction.Add(
-            $"""
-            UPDATE iridium_deployment SET check_at = deployed_at WHERE tenant = {tenant} AND name = {added.Name}
-                AND version <= {added.Version - keptVersions} AND check_at IS NULL
-            """
+    /// <summary>Has the sweep check the versions up to one, which are no longer among those always kept.</summary>
+    /// <remarks>An import can bring any number, so this takes a page, and their first checks take the next.</remarks>
+    public static void Schedule(SqlTransaction transaction, long tenant, string name, long last)
+    {
+        SqlText page = $"""
+            FROM iridium_deployment WHERE tenant = {tenant} AND name = {name} AND version <= {last} AND check_at IS NULL
+            ORDER BY version DESC LIMIT {PageSize} {Db.SkipLocked}
+            """;
+        transaction.Add($"UPDATE iridium_deployment SET check_at = deployed_at WHERE {Db.Rows(page)}");
+    }
+
+    /// <summary>Precedes the deletion of a deployment, and removes a page of what would not fit with that.</summary>
+    /// <remarks>The latest version and those of programs stay, so it still runs if its deletion is given up.</remarks>
+    /// <returns>Whether there may be more.</returns>
+    public static async ValueTask<bool> TrimAsync(SqlTransaction transaction, long tenant, string name)
+    {
+        SqlText isOfName = $"tenant = {tenant} AND name = {name}";
+        SqlText unused = $"FROM iridium_deployment d WHERE {isOfName} AND NOT {HasPrograms} ORDER BY version";
+        SqlText page = Db.Paged($"version", StoreTable.BytesOf("iridium_deployment", "d"), unused, rows: 256);
+        var rows = await transaction.QueryAsync($"SELECT * FROM {page}", row =>
+            (row.Long("version"), row.Bool("fits"))
         );
+        long[] versions = [.. rows.Where(row => row.Item2).Select(row => row.Item1)];
+        if (versions.Length == rows.Count)
+            return await BlobTable.ReleaseSurplusAsync(transaction, tenant, (BlobOwnerKind.Deployment, name));
+        BlobTable.DeleteReferences(transaction, "iridium_deployment", $"{isOfName} AND version IN {versions}");
+        OriginTable.DeleteUnused(transaction, $"tenant = {tenant} AND deployment = {name} AND version IN {versions}");
+        return true;
+    }
 
     /// <returns>Whether more work is waiting.</returns>
     public async Task<bool> SweepAsync()
     {
-        SqlText due = $"FROM iridium_deployment WHERE check_at <= {now} ORDER BY check_at LIMIT {PageSize}";
-        var page = await database
-            .QueryAsync<Candidate>(NodeTask.Housekeeping, $"SELECT tenant, name, version {due}")
-            .ConfigureAwait(false);
+        SqlText due = $"""
+            SELECT tenant, name, version, check_at = deployed_at AS is_new FROM iridium_deployment
+            WHERE check_at <= {now} ORDER BY check_at LIMIT {PageSize}
+            """;
+        var page = await database.QueryAsync<Candidate>(NodeTask.Housekeeping, due).ConfigureAwait(false);
         foreach (Candidate version in page)
             await database
                 .WriteAsync(NodeTask.Housekeeping, "sweep", transaction => CheckAsync(transaction, version))
@@ -88,8 +113,7 @@ internal sealed class VersionPruning(SqlDatabase database, DateTimeOffset now, T
             $"""
             SELECT unused_since, awaited_at,
                 CASE WHEN EXISTS (SELECT 1 {Origins}) THEN 1 ELSE 0 END AS was_used,
-                CASE WHEN {PauseTable.OfVersion} IS NOT NULL OR EXISTS (SELECT 1 {Origins}
-                        AND EXISTS (SELECT 1 FROM iridium_program p WHERE p.origin = o.id))
+                CASE WHEN {PauseTable.OfVersion} IS NOT NULL OR {HasPrograms}
                         OR EXISTS (SELECT 1 {Origins} AND o.id IN (SELECT s.short_origin {ShortRunTable.All}))
                     THEN 1 ELSE 0 END AS is_in_use
             FROM iridium_deployment d WHERE {isVersion} AND check_at IS NOT NULL
@@ -97,6 +121,8 @@ internal sealed class VersionPruning(SqlDatabase database, DateTimeOffset now, T
         );
         if (found is not [var state])
             return false;
+        if (version.IsNew)
+            Schedule(transaction, version.Tenant, version.Name, version.Version);
         bool isAwaited =
             state is { IsInUse: false, WasUsed: true }
             && await HasWaitingProgramAsync(transaction, version, state.UnusedSince ?? now);

@@ -36,8 +36,6 @@ internal sealed record QueuedEvent(long Number, long Position, long Event, DateT
 /// </remarks>
 internal sealed class EventRouter(SqlDatabase database)
 {
-    public const int SubscriberPage = 256;
-
     /// <summary>The rows that one transaction discards or deletes.</summary>
     private const int CancelPage = 1000;
 
@@ -60,23 +58,21 @@ internal sealed class EventRouter(SqlDatabase database)
         SqlText tenant,
         string? deployment = null,
         string after = ""
-    ) =>
-        transaction.Add(
-            $"""
-            SELECT d.name, d.version, d.handlers FROM iridium_deployment d
-            WHERE d.tenant = {tenant}
+    )
+    {
+        SqlText latest = $"""
+            {OriginTable.Latest(tenant)}
                 AND {SqlText.If(deployment is null, $"d.handlers <> '' AND d.name > {after}", $"d.name = {deployment}")}
-                AND COALESCE({DeploymentStates.Of($"d.tenant", $"d.name")}, 'active') <> 'disabled'
-                AND d.version = (
-                    SELECT MAX(v.version) FROM iridium_deployment v WHERE v.tenant = d.tenant AND v.name = d.name)
-            ORDER BY d.name LIMIT {SubscriberPage:literal}
-            """,
-            row => new Subscriber(
-                row.Text("name"),
-                row.Int("version"),
-                [.. Handler.Parse(row.TextOrNull("handlers") ?? "")]
-            )
-        );
+                AND COALESCE({DeploymentStates.Of($"d.tenant", $"d.name")}, 'active') <> 'disabled' ORDER BY d.name
+            """;
+        if (deployment is null)
+            latest = $"FROM iridium_deployment d WHERE {Db.Page("iridium_deployment", "d", latest)} ORDER BY d.name";
+        return transaction.Add($"SELECT d.name, d.version, d.handlers {latest}", row => new Subscriber(
+            row.Text("name"),
+            row.Int("version"),
+            [.. Handler.Parse(row.TextOrNull("handlers") ?? "")]
+        ));
+    }
 
     /// <summary>Reads the runs of some events in a deployment, and gives each <see cref="Recipients.Of"/>.</summary>
     public static async ValueTask<Func<long, PastRun[]>> ReadRunsAsync(
@@ -101,8 +97,9 @@ internal sealed class EventRouter(SqlDatabase database)
         );
         ILookup<long, PastRun> runs = rows.ToLookup(row => row.Event, row => row.Run);
         // Only several runs have an order. That of a name which has been gone for 16 versions is a guess.
-        SqlText ofName = $"FROM iridium_deployment WHERE tenant = {tenant} AND name = {deployment}";
-        SqlText latest = $"SELECT COALESCE(handlers, '') {ofName} ORDER BY version DESC LIMIT 16";
+        SqlText ofName = $"FROM iridium_deployment d WHERE tenant = {tenant} AND name = {deployment}";
+        SqlText page = Db.Page("iridium_deployment", "d", $"{ofName} ORDER BY version DESC", 16);
+        SqlText latest = $"SELECT COALESCE(handlers, '') {ofName} AND {page} ORDER BY version DESC";
         List<string> versions = runs.Count < rows.Count ? await transaction.QueryAsync<string>(latest) : [];
         List<string[]> names = versions.ConvertAll(text => Handler.Parse(text).Select(one => one.Function).ToArray());
         return number => Recipients.Of(runs[number], names);

@@ -27,6 +27,10 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
     private RunPage? _reached,
         _passed;
 
+    private HashSet<string>? _targets;
+
+    private sealed record Code(string Name, long Version, string Handlers);
+
     /// <param name="Names">The names of its instances, whether or not those exist.</param>
     /// <param name="IsComplete">False if there may be more children.</param>
     private sealed record Found(long[] Instances, string[] Names, bool IsComplete)
@@ -39,6 +43,7 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
     /// <remarks>The runs of a wide event stay until it is gone, or a redelivery could repeat them.</remarks>
     public async Task<(int Events, bool HasMore)> ErasePageAsync()
     {
+        _targets ??= await ListTargetsAsync().ConfigureAwait(false);
         (int, bool) erased = await database.DeleteAsync(tenant, ErasePageAsync).ConfigureAwait(false);
         _passed = _reached;
         if (_passed is not { Start: > 0, End: null, Events: [long wide] })
@@ -55,15 +60,20 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
     /// <summary>Waits for the creations that the erasure could not see, because they had not been committed.</summary>
     /// <remarks>Later ones see the deletions of their names. No program is locked, which a creation may need.</remarks>
     /// <returns>Whether the subject has an instance again.</returns>
-    public Task<bool> AwaitCreationsAsync() => database.DeleteAsync(tenant, async transaction =>
-        {
-            if (await transaction.FindAsync<long?>($"SELECT {_tenant} AS id") is not { } id)
-                return false;
-            TenantTable.ExcludeCreations(transaction, id);
-            return (await FindInstancesAsync(transaction, new RunPage(_tenant, [], Start: 0, End: null)))
-                    .Instances
-                    .Length > 0;
-        });
+    public async Task<bool> AwaitCreationsAsync()
+    {
+        _targets = await ListTargetsAsync().ConfigureAwait(false);
+        return await database.DeleteAsync(tenant, AwaitCreationsAsync).ConfigureAwait(false);
+    }
+
+    private async ValueTask<bool> AwaitCreationsAsync(SqlTransaction transaction)
+    {
+        if (await transaction.FindAsync<long?>($"SELECT {_tenant} AS id") is not { } id)
+            return false;
+        TenantTable.ExcludeCreations(transaction, id);
+        Found found = await FindInstancesAsync(transaction, new RunPage(_tenant, [], Start: 0, End: null));
+        return found.Instances.Length > 0;
+    }
 
     /// <summary>Removes the data of the deleted instances, and their unnamed children.</summary>
     public async Task PurgeAsync()
@@ -228,16 +238,29 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
     /// A subject's instance outlives its events. In a deployment without handlers for subjects, the same key can mean
     /// something else, such as order 7 instead of ticket 7.
     /// </remarks>
+    private ValueTask<HashSet<string>> ListTargetsAsync()
+    {
+        return Paging
+            .ReadAllAsync<Code>(pageSize: 1, ReadAfter, default)
+            .Where(version => Handler.Parse(version.Handlers).Any(handler => handler.Kind != HandlerKind.Own))
+            .Select(version => $"{version.Name}/{subject}")
+            .ToHashSetAsync();
+
+        Task<IReadOnlyList<Code>> ReadAfter(Code? last)
+        {
+            SqlText next = $"""
+                FROM iridium_deployment d WHERE tenant = {_tenant} AND handlers IS NOT NULL
+                    AND (name, version) > ({last?.Name ?? ""}, {last?.Version ?? 0}) ORDER BY name, version
+                """;
+            SqlText page = $"FROM iridium_deployment d WHERE {Db.Page("iridium_deployment", "d", next)}";
+            return database.QueryAsync<Code>(tenant, $"SELECT name, version, handlers {page} ORDER BY name, version");
+        }
+    }
+
     private async ValueTask<Found> FindInstancesAsync(SqlTransaction transaction, RunPage runs)
     {
-        SqlQuery<string> ofRuns = transaction.Add<string>($"SELECT DISTINCT program {runs.From}");
-        List<(string Name, string Handlers)> versions = await transaction.QueryAsync(
-            $"SELECT DISTINCT name, handlers FROM iridium_deployment WHERE tenant = {_tenant} AND handlers IS NOT NULL",
-            row => (row.Text("name"), row.Text("handlers"))
-        );
-        versions.RemoveAll(one => Handler.Parse(one.Handlers).All(handler => handler.Kind == HandlerKind.Own));
-        string[] names = [.. ofRuns.Rows.Union(versions.Select(one => $"{one.Name}/{subject}"))];
-
+        List<string> ofRuns = await transaction.QueryAsync<string>($"SELECT DISTINCT program {runs.From}");
+        string[] names = [.. ofRuns.Union(_targets!)];
         SqlQuery<long>[] instances = Array.ConvertAll(names, name =>
             transaction.Add<long>(
                 $"SELECT instance FROM iridium_program p {Db.ByName} WHERE p.tenant = {_tenant} AND name = {name}"

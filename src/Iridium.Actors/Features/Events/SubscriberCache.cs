@@ -62,7 +62,7 @@ internal sealed class SubscriberCache(SqlDatabase database)
                 .ConfigureAwait(false);
             known ??= owner.Rows.SingleOrDefault();
             known?.All.AddRange(page.Rows);
-        } while (page.Count == EventRouter.SubscriberPage);
+        } while (known is not null && page.Count > 0);
         // A refusal writes nothing, and so would never notice that it is out of date.
         if (known is { IsFrozen: false })
             _known.Set(tenant, tenant, known);

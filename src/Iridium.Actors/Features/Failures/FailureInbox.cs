@@ -24,7 +24,7 @@ internal sealed class FailureInbox(SqlDatabase database)
     /// <summary>A reader does not wait for more pages than this, because a flood may have no end.</summary>
     private const int MaxPagesPerRead = 20;
 
-    /// <summary>Selects the <c>id</c> of each tenant that has failures to group.</summary>
+    /// <summary>Selects the <c>id</c> of each tenant that has failures to group, and is not being imported.</summary>
     /// <remarks>It steps from one tenant to the next in the key, so it does not read a backlog.</remarks>
     public static readonly SqlText Tenants = $"""
         WITH RECURSIVE failing (id) AS (
@@ -33,6 +33,7 @@ internal sealed class FailureInbox(SqlDatabase database)
             SELECT (SELECT MIN(tenant) FROM iridium_occurrence WHERE tenant > failing.id)
             FROM failing WHERE failing.id IS NOT NULL)
         SELECT id FROM failing WHERE id IS NOT NULL
+            AND (SELECT t.is_importing FROM iridium_tenant t WHERE t.id = failing.id) IS NOT TRUE
         """;
 
     public static void Append(SqlTransaction transaction, long instance, FailureOccurrence failure) =>
@@ -48,9 +49,9 @@ internal sealed class FailureInbox(SqlDatabase database)
         );
 
     /// <summary>An archive has no groups. Without one, a deployment that arrives failing would never recover.</summary>
-    public static void AppendImported(SqlTransaction transaction, long tenant)
+    public static void AppendImported(SqlTransaction transaction, SqlText run)
     {
-        RunRepairs.MarkFailing(transaction, $"tenant = {tenant}");
+        RunRepairs.MarkFailing(transaction, $"instance = (SELECT instance {run})");
         transaction.Add(
             $"""
             INSERT INTO iridium_occurrence
@@ -58,8 +59,8 @@ internal sealed class FailureInbox(SqlDatabase database)
             SELECT p.tenant, p.origin, p.instance, (SELECT o.version FROM iridium_origin o WHERE o.id = p.origin),
                 {Db.Now}, 1, {FailureGroup.Other:encoded}, {SourceLocation.Unknown.ToString():encoded},
                 {"It was open when its program was imported.":encoded}, r.key, 0
-            FROM iridium_run r {Db.Index("iridium_run_group")} CROSS JOIN iridium_program p
-            WHERE r.tenant = {tenant} AND r.status = 'failed' AND p.instance = r.instance
+            FROM (SELECT key, instance {run} AND {Db.Unindexed("status")} = 'failed') r CROSS JOIN iridium_program p
+            WHERE p.instance = r.instance
             """
         );
     }

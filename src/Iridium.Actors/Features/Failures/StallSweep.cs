@@ -67,7 +67,8 @@ internal sealed class StallSweep(ProgramStore store)
             SELECT t.id AS tenant_id, t.name AS tenant, d.name, d.stall
             FROM iridium_tenant t CROSS JOIN iridium_deployment d
             WHERE t.name IS NOT NULL AND {IsOld($"({firstOfTenant})", now)}
-                AND d.tenant = t.id AND d.stall IS NULL AND {MayStall(now)} AND {IsWaiting(now)}
+                AND d.tenant = t.id AND d.stall IS NULL AND {OriginTable.IsLatest}
+                AND {MayStall(now)} AND {IsWaiting(now)}
             UNION SELECT t.id, t.name, d.name, d.stall
             FROM iridium_deployment d {Db.Index("iridium_deployment_stall")} CROSS JOIN iridium_tenant t
             WHERE d.stall IS NOT NULL AND t.id = d.tenant AND t.name IS NOT NULL
@@ -182,7 +183,8 @@ internal sealed class StallSweep(ProgramStore store)
         if (await FindChangeAsync(transaction, one, now) is not var (before, reason))
             return false;
         string? stall = reason is null ? null : "announced";
-        transaction.Add($"UPDATE iridium_deployment SET stall = {stall} WHERE tenant = {tenant} AND name = {name}");
+        SqlText isLatest = $"tenant = {tenant} AND name = {name} AND {OriginTable.IsLatest}";
+        transaction.Add($"UPDATE iridium_deployment AS d SET stall = {stall} WHERE {isLatest}");
         StoredEvent? published =
             reason is not null ? HealthEvents.Stalled(name, reason)
             : before == "announced" ? await FindRecoveryAsync(transaction, tenant, name, depth: 0)

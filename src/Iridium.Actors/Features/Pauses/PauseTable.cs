@@ -109,8 +109,8 @@ internal sealed class PauseTable(SqlDatabase database)
     /// <param name="deployment">Null for all of the tenant.</param>
     public static SqlText RestartWaits(SqlText tenant, string? deployment, DateTimeOffset now) =>
         $"""
-            UPDATE iridium_deployment SET waits_since = {now}
-            WHERE tenant = {tenant} {SqlText.If(deployment is not null, $"AND name = {deployment}")}
+            UPDATE iridium_deployment AS d SET waits_since = {now} WHERE {OriginTable.IsLatest}
+                AND tenant = {tenant} {SqlText.If(deployment is not null, $"AND name = {deployment}")}
             """;
 
     /// <summary>Precedes the end of a tenant's pause, so that no sweep sees one without the other.</summary>

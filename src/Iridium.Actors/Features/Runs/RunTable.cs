@@ -293,7 +293,7 @@ internal sealed class RunTable(SqlDatabase database)
     public async Task<bool> HasWaitingAsync(string tenant, StoredEvent published)
     {
         var targets =
-            from subscriber in Paging.ReadAllAsync<Subscriber>(EventRouter.SubscriberPage, ReadAfter, default)
+            from subscriber in Paging.ReadAllAsync<Subscriber>(pageSize: 1, ReadAfter, default)
             from route in subscriber.Route(published, salt: 0)
             where !route.IsPlain
             select new ProgramId(tenant, route.Target);

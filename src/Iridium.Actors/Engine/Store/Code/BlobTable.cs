@@ -45,6 +45,8 @@ internal sealed class BlobTable(SqlDatabase database)
 
     private static readonly SqlText Release = $"UPDATE iridium_blob_hold SET held_since = NULL";
 
+    private static readonly SqlText IsHeld = $"{Db.Unindexed("held_since")} IS NOT NULL";
+
     /// <summary>Protects a new blob from the sweep until a version or a program refers to it.</summary>
     private static readonly TimeSpan Hold = TimeSpan.FromDays(1);
 
@@ -274,17 +276,31 @@ internal sealed class BlobTable(SqlDatabase database)
             """
         );
 
-    public static void ReleaseTenant(SqlTransaction transaction, long tenant) =>
-        transaction.Add($"{Release} WHERE tenant = {tenant}");
+    /// <summary>Releases a page of an owner's or a deleted tenant's holds, and returns whether it was full.</summary>
+    /// <remarks>An owner keeps its latest page, because a deploy in flight may need those.</remarks>
+    public static async ValueTask<bool> ReleaseSurplusAsync(
+        SqlTransaction transaction,
+        long tenant,
+        (BlobOwnerKind Kind, string Name)? owner = null
+    )
+    {
+        SqlText ofOwner = owner is var (kind, name) ? (SqlText)$"AND kind = {kind} AND holder = {name}" : SqlText.Empty;
+        SqlText page = $"""
+            FROM iridium_blob_hold WHERE tenant = {tenant} {ofOwner} AND {IsHeld}
+            ORDER BY held_since DESC LIMIT {PageSize} OFFSET {(owner is null ? 0 : PageSize)}
+            """;
+        return await transaction.ExecuteAsync($"{Release} WHERE {Db.Rows(page)}") == PageSize;
+    }
 
     /// <summary>Releases the holds of a tenant, if its row has been deleted.</summary>
-    public static void ForgetTenant(SqlTransaction transaction, long tenant) =>
-        transaction.Add(
-            $"{Release} WHERE tenant = {tenant} AND NOT EXISTS (SELECT 1 FROM iridium_tenant t WHERE t.id = {tenant})"
-        );
+    public static void ForgetTenant(SqlTransaction transaction, long tenant)
+    {
+        SqlText isGone = $"NOT EXISTS (SELECT 1 FROM iridium_tenant t WHERE t.id = {tenant})";
+        transaction.Add($"{Release} WHERE tenant = {tenant} AND {IsHeld} AND {isGone}");
+    }
 
     public static void ReleaseOwner(SqlTransaction transaction, long tenant, BlobOwnerKind kind, string name) =>
-        transaction.Add($"{Release} WHERE tenant = {tenant} AND kind = {kind} AND holder = {name}");
+        transaction.Add($"{Release} WHERE tenant = {tenant} AND kind = {kind} AND holder = {name} AND {IsHeld}");
 
     /// <summary>
     /// Has the holds on the blobs of a version that is being pruned end soon. They cannot end at once, because a deploy
@@ -356,11 +372,10 @@ internal sealed class BlobTable(SqlDatabase database)
         ValueTask<bool> Remove(SqlTransaction transaction)
         {
             transaction.Lock(AdvisoryLock.Blobs);
-            foreach ((string hash, long tenant, _) in holds.Where(hold => hold.Fits).Distinct())
+            foreach (((string hash, long tenant, _), int count) in holds.Where(hold => hold.Fits).CountBy(hold => hold))
             {
-                transaction.Add(
-                    $"DELETE FROM iridium_blob_hold WHERE hash = {hash} AND tenant = {tenant} AND {hasEnded}"
-                );
+                SqlText ended = $"FROM iridium_blob_hold WHERE hash = {hash} AND tenant = {tenant} AND {hasEnded}";
+                transaction.Add($"DELETE FROM iridium_blob_hold WHERE {Db.Rows($"{ended} LIMIT {count}")}");
                 transaction.Add(
                     $"""
                     DELETE FROM iridium_blob WHERE hash = {hash} AND {IsUnused($"{hash}", SqlText.Empty)}

@@ -34,16 +34,22 @@ internal static class OriginTable
                 AND o.kind = {key.Origin.Kind}
             """;
 
-    private static readonly SqlText HasPrograms =
+    /// <summary>The condition that the version <c>d</c> is its deployment's latest.</summary>
+    public static readonly SqlText IsLatest =
+        $"d.version = (SELECT MAX(v.version) FROM iridium_deployment v WHERE v.tenant = d.tenant AND v.name = d.name)";
+
+    public static SqlText Latest(SqlText tenant) => $"FROM iridium_deployment d WHERE tenant = {tenant} AND {IsLatest}";
+
+    public static readonly SqlText HasPrograms =
         $"EXISTS (SELECT 1 FROM iridium_program p WHERE p.origin = iridium_origin.id)";
 
     /// <summary>
     /// While its version exists, the history of a program that has left an origin may need the origin's blobs.
     /// </summary>
     private static readonly SqlText HasVersion = $"""
-        EXISTS (SELECT 1 FROM iridium_deployment d
+        ((SELECT 1 FROM iridium_deployment d
             WHERE d.tenant = iridium_origin.tenant AND d.name = iridium_origin.deployment
-                AND d.version = iridium_origin.version)
+                AND d.version = iridium_origin.version) IS NOT NULL)
         """;
 
     /// <summary>
@@ -120,7 +126,7 @@ internal static class OriginTable
                 {SqlText.If(key.IsForCreation, $"AND {PauseTable.OfVersion} IS NULL")} {Db.Share}))
             """;
 
-    private static void DeleteUnused(SqlTransaction transaction, SqlText condition)
+    public static void DeleteUnused(SqlTransaction transaction, SqlText condition)
     {
         // The lock waits for creations in flight, and for other deletions. Only a later statement sees their effects.
         transaction.Add<long>(

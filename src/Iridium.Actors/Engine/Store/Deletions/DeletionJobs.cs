@@ -118,7 +118,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
         return job with { Description = deletion with { CancelledEvents = waiting } };
     }
 
-    /// <returns>It is not done if it has only deleted a page of the events, or changed one of runs.</returns>
+    /// <returns>It is not done if it has only deleted a page of events or versions, or changed one of runs.</returns>
     private static async ValueTask<(bool IsDone, JobRecord? Job)> HideDeploymentAsync(
         SqlTransaction transaction,
         JobRecord job,
@@ -133,6 +133,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
             !await EventRouter.TryCancelAsync(transaction, id, name, "Its deployment was deleted.")
             || await ShortRunTable.PromoteAsync(transaction, ShortRunTable.Of($"{id}", name))
             || await RunTable.CloseOfNamesAsync(transaction, id, name, "Its deployment was deleted.")
+            || await VersionPruning.TrimAsync(transaction, id, name)
         )
         {
             await JobTable.RequireRoomAsync(transaction, job, maxJobs);
@@ -165,11 +166,17 @@ internal sealed class DeletionJobs(SqlDatabase database)
         if (hidden is not [long id])
             return await JobTable.JoinAsync(transaction, job);
 
-        // The job takes over from the deletions of the tenant's deployments.
-        transaction.Add($"{HideOrigins(job.Id)} WHERE tenant = {id}");
+        // The job takes over from the deletions of the tenant's deployments. It hides the other origins later,
+        // because nothing can come to use them once the tenant has no name.
+        transaction.Add(
+            $"""
+            {HideOrigins(job.Id)} WHERE tenant = {id} AND ({OriginTable.HasPrograms}
+                OR id IN (SELECT s.short_origin {ShortRunTable.All})
+                OR id IN (SELECT origin FROM iridium_occurrence WHERE tenant = {id}))
+            """
+        );
         JobTable.DeleteOwned(transaction, tenant);
         TokenTable.RevokeTenant(transaction, tenant);
-        BlobTable.ReleaseTenant(transaction, id);
         FailureTable.HideTenant(transaction, id);
         SecretTable.DeleteAll(transaction, id);
         WebhookTable.DeleteAll(transaction, id);
@@ -209,15 +216,21 @@ internal sealed class DeletionJobs(SqlDatabase database)
             return true;
         if (await BatchTable.PurgeAsync(transaction, job))
             return true;
+        bool isTenant = job.Description.Action == JobAction.DeleteTenant;
+        SqlText others = $"FROM iridium_origin WHERE tenant = {job.TenantId} AND deleted_by IS DISTINCT FROM {job.Id}";
+        if (isTenant)
+            transaction.Add($"{HideOrigins(job.Id)} WHERE {Db.Rows($"{others} LIMIT {PageSize}")}");
         List<long> origins = await transaction.QueryAsync<long>($"{HiddenOrigins(job)} LIMIT {PageSize}");
         OriginTable.DeleteUnused(transaction, [.. origins]);
-        if (job.Description.Action != JobAction.DeleteTenant)
+        if (!isTenant)
             return origins.Count == PageSize || await PackedInstanceTable.DeletePageAsync(transaction, job);
         foreach (StoreTable table in StoreTable.All.Where(table => table.IsDeletedWithTenant))
         {
             if (await transaction.DeletePageAsync(table.Name, $"tenant = {job.TenantId}"))
                 return true;
         }
+        if (await BlobTable.ReleaseSurplusAsync(transaction, job.TenantId))
+            return true;
         return await DeploymentTable.DeletePageAsync(transaction, job.TenantId) || origins.Count == PageSize;
     }
 
