@@ -86,6 +86,31 @@ public sealed class TenantViewTests : EventTest
     }
 
     [Fact]
+    public async Task Deployments_beyond_the_limit_of_a_view_do_not_fill_the_node()
+    {
+        const int Count = 2 * TenantView.MaxDeployments;
+        await StartNodeAsync();
+        await DeployAsync("last", "def ping(): return 'pong'", Shop);
+        Database.Execute(
+            $"""
+            WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < {Count})
+            INSERT INTO iridium_deployment (tenant, name, version, template, image, deployed_at, recipe_problem)
+            SELECT tenant, 'copy-' || (1000 + i), version, template, image, deployed_at, @bytes
+            FROM iridium_deployment, n
+            """,
+            new byte[32 << 10]
+        );
+        await StartNodeAsync();
+        await Host.Services.Session.RefreshAsync();
+        DeploymentRecord? first = await Host.Services.Catalog.FindLatestAsync(Shop, "last");
+
+        for (int number = 1; number <= Count; number++)
+            Assert.NotNull(await Host.Services.Catalog.FindLatestAsync(Shop, $"copy-{1000 + number}"));
+
+        Assert.NotSame(first, await Host.Services.Catalog.FindLatestAsync(Shop, "last"));
+    }
+
+    [Fact]
     public async Task Handlers_that_a_view_leaves_out_get_their_events()
     {
         string name = new('h', 60);

@@ -22,6 +22,13 @@ internal sealed class ProgramCatalog(StoreSession session, TenantRegistry tenant
 
     private readonly FairCache<Template> _templates = new(16 << 20, SizeOf, time);
 
+    /// <summary>The latest versions that views leave out.</summary>
+    private readonly FairCache<DeploymentRecord> _further = new(
+        8 << 20,
+        version => EntryBytes + 2L * (version.RecipeProblem?.Length ?? 0),
+        time
+    );
+
     /// <summary>
     /// Returns what changes whenever a tenant or one of its deployments may have been changed or deleted.
     /// </summary>
@@ -93,14 +100,16 @@ internal sealed class ProgramCatalog(StoreSession session, TenantRegistry tenant
     public async ValueTask<DeploymentRecord?> FindLatestAsync(string tenant, string name)
     {
         TenantView view = await tenants.GetViewAsync(tenant).ConfigureAwait(false);
-        if ((view.Deployments.GetValueOrDefault(name) ?? view.Further?.GetValueOrDefault(name)) is { } known)
+        if ((view.Deployments.GetValueOrDefault(name) ?? _further.Find($"{view.Key}/{name}")) is { } known)
             return known;
         // A first version can be called before its announcement has arrived.
         ProgramStore store = await session.GetAsync().ConfigureAwait(false);
         DeploymentRecord? found = await store.Deployments.FindAsync(tenant, name).ConfigureAwait(false);
-        if (found is not null && view.HasAllDeployments)
+        if (found is not null && !view.HasAllDeployments)
+            return _further.GetOrAdd(tenant, $"{view.Key}/{name}", found with { Schedules = null });
+        if (found is not null)
             tenants[tenant].Invalidate();
-        return found is null ? null : view.Further?.GetOrAdd(name, found with { Schedules = null }) ?? found;
+        return found;
     }
 
     public async Task<Deployment> DescribeAsync(DeploymentRecord record)

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Pauses;
 using Iridium.Actors.Features.Secrets;
@@ -24,8 +23,8 @@ internal sealed record TenantView
     /// <summary>The latest versions, without their schedules. Handlers that are left out are null.</summary>
     public Dictionary<string, DeploymentRecord> Deployments { get; init; } = [];
 
-    /// <summary>The same for those beyond <see cref="MaxDeployments"/> that have been read since.</summary>
-    public ConcurrentDictionary<string, DeploymentRecord>? Further { get; init; }
+    /// <summary>Changes whenever the deployments are read again. Those beyond the limit are cached under it.</summary>
+    public Guid Key { get; } = Guid.NewGuid();
 
     /// <summary>The hosts for which it has secrets, as <see cref="SecretTable.ListOfHostAsync"/> takes them.</summary>
     public HashSet<string> SecretHosts { get; init; } = [];
@@ -55,7 +54,6 @@ internal sealed record TenantView
         return view with
         {
             States = states,
-            Further = rows.Rows.Count - states.Count < MaxDeployments ? null : [],
             Deployments = rows
                 .Rows.Where(row => row.Latest is not null)
                 .ToDictionary(row => row.Name, row => row.Latest! with { State = states.GetValueOrDefault(row.Name) }),
@@ -95,9 +93,7 @@ internal sealed record TenantView
                     CASE WHEN length(handlers) > {MaxHandlersLength:literal} THEN NULL
                         ELSE COALESCE(handlers, '') END AS handlers,
                     CAST(NULL AS TEXT) AS deployment_state
-                FROM iridium_deployment d WHERE tenant = {TenantTable.IdOf(tenant)} AND version = (
-                    SELECT MAX(v.version) FROM iridium_deployment v WHERE v.tenant = d.tenant AND v.name = d.name)
-                ORDER BY name LIMIT {MaxDeployments:literal}) latest
+                {OriginTable.Latest(TenantTable.IdOf(tenant))} ORDER BY name LIMIT {MaxDeployments:literal}) latest
             UNION ALL SELECT z.deployment, NULL, NULL, NULL, NULL, NULL, NULL, {DeploymentStates.OfPause}
             FROM iridium_pause z WHERE z.tenant = {TenantTable.IdOf(tenant)} AND z.scope = 'deployment'
             """,
