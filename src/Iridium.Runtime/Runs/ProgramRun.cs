@@ -37,6 +37,9 @@ internal sealed record ProgramRun(long Key, RunCause Cause, DateTimeOffset Start
     /// </summary>
     public byte[]? Call { get; init; }
 
+    /// <summary>About the size of its row's <see cref="Call"/>, which any change writes again.</summary>
+    public int CallBytes { get; init; }
+
     /// <summary>The key of the program's run whose event it shares; 0 if there is none.</summary>
     public long HandlerRun { get; init; }
 

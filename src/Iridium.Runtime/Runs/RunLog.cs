@@ -67,6 +67,7 @@ internal sealed class RunLog(ProgramRuntime runtime)
         )
         {
             Call = CanBeRedelivered(call) ? ProgramRun.Keep(call).ToByteArray() : null,
+            CallBytes = KeptBytes(call),
             HandlerRun = call.HandlerRun,
         };
     }
@@ -154,10 +155,12 @@ internal sealed class RunLog(ProgramRuntime runtime)
         else if (!isListed && CanBeRedelivered(call))
             _unlisted[key] = call;
         Report(call, hasFailed: false);
+        Weigh(call);
     }
 
     public void Finish(Call call, CallResult result)
     {
+        Weigh(call);
         _unlisted.Remove(ProgramRun.KeyOf(call), out Call? whole);
         if (Report(whole ?? call, hasFailed: result.Failure != 0) is { } run)
             _changed[run.Key] = End(runtime, run, call, result);
@@ -274,8 +277,18 @@ internal sealed class RunLog(ProgramRuntime runtime)
     private static bool CanBeRedelivered(Call call) =>
         call is { Function: not "", Event: null, CallMode: not CallMode.Call, Arguments.IsEmpty: false };
 
+    private static int KeptBytes(Call call) =>
+        call is { Event: null, CallMode: not CallMode.Call } ? Math.Max(call.Arguments.Length, call.ArgumentBytes) : 0;
+
     /// <summary>Returns whether a program or a client has sent a call, and does not wait for its result.</summary>
     private static bool IsSend(Call call) => call.Sender != 0 && CanBeRedelivered(call);
+
+    /// <summary>Lets large arguments fill a commit long before <see cref="MaxUntaken"/> runs do.</summary>
+    private void Weigh(Call call)
+    {
+        if (runtime.IsLive && KeptBytes(call) is > OutputGate.RowBytes and var bytes)
+            runtime.CountRow(bytes);
+    }
 
     private void Put(ProgramRun run) => _changed[run.Key] = run;
 

@@ -408,9 +408,9 @@ internal sealed class HostedProgram
         _snapshotAt = commit.Snapshot is null ? _snapshotAt : now;
         if (commit.Snapshot is not null)
             _snapshots.Snapshot(fuel, commit.Snapshot.Length, now);
-        // A replay derives the stored results again, and its first commit has them all.
+        // A replay derives the stored results again, and holds them until it is live.
         else if (commit.Entry is not null)
-            _snapshots.Entry(commit.Entry.Length + commit.Results.Sum(r => (long)r.Result.Size), commit.Results.Count);
+            _snapshots.Entry(commit.Entry.Length + commit.Results.Sum(r => (long)r.Result.Size));
         return _observer.Runs.Take() is [_, ..] runs ? commit with { Runs = runs } : commit;
     }
 

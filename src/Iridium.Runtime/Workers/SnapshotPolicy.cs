@@ -21,15 +21,10 @@ internal sealed class SnapshotPolicy(TimeSpan interval, DateTimeOffset start)
     /// <summary>The rate at which one program's snapshots may be written.</summary>
     private const double BytesPerSecond = 1 << 20;
 
-    /// <summary>One transaction prunes a segment's entries, and one writes its results again after a replay.</summary>
-    /// <remarks><see cref="BytesPerSecond"/> goes first, so a large, busy program can exceed it.</remarks>
-    public const int MaxSegmentRows = 8192;
-
     private DateTimeOffset _takenAt = start;
     private long _fuel;
     private long _bytes;
     private long _journalCost;
-    private long _rows;
 
     /// <summary>Notes a snapshot that was taken or loaded.</summary>
     public void Snapshot(long fuel, int bytes, DateTimeOffset now)
@@ -37,11 +32,10 @@ internal sealed class SnapshotPolicy(TimeSpan interval, DateTimeOffset start)
         _takenAt = now;
         _fuel = fuel;
         _bytes = bytes;
-        _journalCost = _rows = 0;
+        _journalCost = 0;
     }
 
-    public void Entry(long bytes, int results = 0) =>
-        (_journalCost, _rows) = (_journalCost + EntryCost + EntryByteCost * bytes, _rows + 1 + results);
+    public void Entry(long bytes) => _journalCost += EntryCost + EntryByteCost * bytes;
 
     public bool HasChanged(long fuel) => ReplayCost(fuel) > 0;
 
@@ -50,7 +44,7 @@ internal sealed class SnapshotPolicy(TimeSpan interval, DateTimeOffset start)
     public bool IsDue(long fuel, long liveBytes, DateTimeOffset now)
     {
         long threshold = Math.Min(WorkPerSnapshot * CostOf(liveBytes), MaxReplayCost);
-        bool isLong = _rows >= MaxSegmentRows || _journalCost >= threshold;
+        bool isLong = _journalCost >= threshold;
         if (!isLong && ReplayCost(fuel) < threshold)
             return false;
         TimeSpan pause = TimeSpan.FromSeconds(_bytes / BytesPerSecond) + (isLong ? TimeSpan.Zero : interval);

@@ -28,12 +28,12 @@ public sealed class SnapshotPolicyTests
     }
 
     [Fact]
-    public void Many_rows_end_the_segment_of_a_large_program_as_soon_as_its_byte_rate_allows()
+    public void A_long_journal_ends_the_segment_of_a_large_program_as_soon_as_its_byte_rate_allows()
     {
         var policy = new SnapshotPolicy(TimeSpan.Zero, DateTimeOffset.UnixEpoch);
         policy.Snapshot(fuel: 0, bytes: 64 << 20, DateTimeOffset.UnixEpoch);
 
-        for (int entries = 0; entries < 10_000; entries++)
+        for (int entries = 0; entries < 150_000; entries++)
             policy.Entry(bytes: 10);
 
         Assert.False(policy.IsDue(fuel: 0, liveBytes: 64 << 20, DateTimeOffset.UnixEpoch.AddSeconds(63)));

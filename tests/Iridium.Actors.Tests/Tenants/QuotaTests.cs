@@ -248,15 +248,9 @@ public sealed class QuotaTests : EventTest
         await StartNodeAsync();
         await DeployAsync("app", "import os\ndef go(): print(os.urandom(2000).hex())");
         await Client.GetProgram("app", "ended").Call("go");
-        await Client.GetProgram("app", "ended").TerminateAsync();
-        await StartNodeAsync();
-        for (int count = 0; count < 20; count++)
-            await Client.GetProgram("app").Call("go");
-        await Host.Tenants.SetLimitsAsync(Client.Tenant, new TenantLimits { MaxHistoryBytes = 50_000 });
 
-        await Host.Services.Session.Store!.Database.Storage[Client.Tenant].MaintainAsync();
+        await EndAndPruneAsync();
 
-        Assert.Equal(0, Database.Count("iridium_program WHERE name = 'app/ended'"));
         Assert.Single(await Client.ListRunsAsync(new() { Program = "app/ended" }).ToArrayAsync());
         await Client.GetProgram("app", "ended").Call("go");
         Assert.Empty((await Host.Cluster.VerifyStoreAsync()).Findings);
@@ -275,13 +269,7 @@ public sealed class QuotaTests : EventTest
         await DeployAsync("app", Source);
         await Client.GetProgram("app", "ended").Call("detach");
         await RunsAsync(RunStatus.Failed, 1);
-        await Client.GetProgram("app", "ended").TerminateAsync();
-        await StartNodeAsync();
-        for (int count = 0; count < 20; count++)
-            await Client.GetProgram("app").Call("go");
-        await Host.Tenants.SetLimitsAsync(Client.Tenant, new TenantLimits { MaxHistoryBytes = 50_000 });
-        await Host.Services.Session.Store!.Database.Storage[Client.Tenant].MaintainAsync();
-        Assert.Equal(0, Database.Count("iridium_program WHERE name = 'app/ended'"));
+        await EndAndPruneAsync();
 
         await Client.GetProgram("app", "ended").Call("detach");
 
@@ -289,6 +277,18 @@ public sealed class QuotaTests : EventTest
         Assert.Equal(1, Database.Count("iridium_run WHERE status = 'dismissed'"));
         Assert.Equal(2, Database.Count("iridium_run WHERE instance < 0"));
         Assert.Empty((await Host.Cluster.VerifyStoreAsync()).Findings);
+    }
+
+    /// <summary>Ends <c>app/ended</c>, and has the budget for history remove it.</summary>
+    private async Task EndAndPruneAsync()
+    {
+        await Client.GetProgram("app", "ended").TerminateAsync();
+        await StartNodeAsync();
+        for (int count = 0; count < 20; count++)
+            await Client.GetProgram("app").Call("go");
+        await Host.Tenants.SetLimitsAsync(Client.Tenant, new TenantLimits { MaxHistoryBytes = 50_000 });
+        await Host.Services.Session.Store!.Database.Storage[Client.Tenant].MaintainAsync();
+        Assert.Equal(0, Database.Count("iridium_program WHERE name = 'app/ended'"));
     }
 
     private Task LimitAsync(long? bytes) =>

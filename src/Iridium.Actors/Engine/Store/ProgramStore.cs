@@ -210,8 +210,7 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
     public Task<long> DismissAsync(ProgramRecord program) => DismissInPagesAsync(program.Id.Tenant, async transaction =>
         {
             List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, [program.Instance]);
-            RunRepairs.DismissPage(transaction, locked);
-            return Math.Min(locked.Sum(one => one.Record.OpenFailures), TransactionSize.PageRows);
+            return locked is [var one] ? await RunRepairs.DismissPageAsync(transaction, one, changes: null) : 0;
         });
 
     /// <returns>How many open failures were left to the name.</returns>
@@ -261,11 +260,13 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
         await database.DisposeAsync().ConfigureAwait(false);
     }
 
-    private async Task<long> DismissInPagesAsync(string tenant, Func<SqlTransaction, ValueTask<long>> dismissPage)
+    private async Task<long> DismissInPagesAsync(string tenant, Func<SqlTransaction, ValueTask<int>> dismissPage)
     {
         long total = 0;
-        for (long page = TransactionSize.PageRows; page == TransactionSize.PageRows; total += page)
-            page = await database.WriteAsync(tenant, "dismiss", dismissPage).ConfigureAwait(false);
+        for ((int Count, bool IsFull) page = (0, true); page.IsFull; total += page.Count)
+            page = await database
+                .WriteAsync(tenant, "dismiss", async write => (await dismissPage(write), write.Size!.HasChangedPage))
+                .ConfigureAwait(false);
         return total;
     }
 

@@ -207,7 +207,7 @@ internal sealed class BatchTable(SqlDatabase database)
         List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, changes.Keys);
         locked.RemoveAll(program => HasChanged(program.Record, changes[program.Instance]));
         if (job.Description.Action == JobAction.Dismiss)
-            locked = RunRepairs.DismissPage(transaction, locked);
+            locked = await RunRepairs.DismissPageAsync(transaction, locked);
         if (job.Description.Action == JobAction.Delete)
         {
             List<LockedProgram> asked = locked;

@@ -24,8 +24,8 @@ internal sealed record Packing(ProgramRun Run, byte[] Instance, bool MayBeShort)
 /// </remarks>
 internal sealed class PackedInstanceTable(SqlDatabase database)
 {
-    /// <summary>The runs that one step of a deployment's deletion passes.</summary>
-    private const int DeletionPage = 1000;
+    /// <summary>The runs that one step of a deployment's deletion passes. Each can have a packed instance.</summary>
+    private const int DeletionPage = (int)(TransactionSize.Bound / 2 / PackedInstance.MaxBytes);
 
     /// <summary>What <see cref="Read"/> needs from a run <c>r</c> and its version <c>d</c>.</summary>
     public static readonly SqlText Columns =

@@ -163,11 +163,12 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
         if (hasShortRuns || !expected.IsComplete || current.Instances.Except(expected.Instances).Any())
             return (0, true);
         SqlText calls = $"""
-            SELECT key FROM iridium_inbox {Db.Index("iridium_inbox_target")}
-            WHERE tenant = {id} AND target IN ({ListOf(current.Targets)}) AND kind = 'call' LIMIT {PageSize}
+            FROM iridium_inbox {Db.Index("iridium_inbox_target")}
+            WHERE tenant = {id} AND target IN ({ListOf(current.Targets)}) AND kind = 'call'
             """;
-        int withdrawn = (await EventRouter.CancelAsync(transaction, id, calls, Reason)).Count;
-        if (withdrawn == PageSize || await RunTable.DeleteOfNamesAsync(transaction, id, current.Names))
+        SqlText keys = $"SELECT key FROM iridium_inbox WHERE {InboxTable.PageOf(calls)}";
+        int withdrawn = (await EventRouter.CancelAsync(transaction, id, keys, Reason)).Count;
+        if (withdrawn > 0 || await RunTable.DeleteOfNamesAsync(transaction, id, current.Names))
             return (0, true);
         if ((await FindSendersAsync(transaction, current.Targets)).Except(senders).Any())
             return (0, true);

@@ -90,13 +90,20 @@ internal sealed class FailureInbox(SqlDatabase database)
     {
         // The deletion of a deployment takes the same lock, so no group of it appears afterward.
         TenantTable.Lock(transaction, tenant);
+        SqlText ofRun = $"""
+            COALESCE((SELECT {StoreTable.BytesOf("iridium_run", "r")} FROM iridium_program p CROSS JOIN iridium_run r
+                WHERE p.instance = c.instance AND r.tenant = p.tenant AND r.program = p.name AND r.key = c.run
+                    AND r.retry = 0), 0)
+            """;
+        SqlText all = $"FROM iridium_occurrence c WHERE c.tenant = {tenant}";
+        SqlText page = Db.Paged($"id", ofRun, $"{all} ORDER BY id", PageSize);
         SqlQuery<Entry> entries = transaction.Add(
             $"""
             SELECT c.id, c.instance, (SELECT p.name FROM iridium_program p WHERE p.instance = c.instance) AS program,
                 (SELECT o.deployment FROM iridium_origin o
                     WHERE o.id = c.origin AND o.deleted_by IS NULL) AS deployment,
                 c.type, c.place, c.version, c.failed_at, c.message, c.times, c.run, c.depth
-            FROM iridium_occurrence c WHERE c.tenant = {tenant} ORDER BY c.id LIMIT {PageSize}
+            {all} AND c.id IN (SELECT id FROM {page} WHERE fits) ORDER BY c.id
             """,
             ReadEntry
         );
@@ -118,8 +125,8 @@ internal sealed class FailureInbox(SqlDatabase database)
             transaction.Add($"UPDATE iridium_run SET failure_group = {entry.Group} WHERE {Db.Rows(run)}");
         }
         long[] ids = [.. entries.Rows.Select(entry => entry.Id)];
-        transaction.Add($"DELETE FROM iridium_occurrence WHERE tenant = {tenant} AND id IN {ids}");
-        return ids.Length == PageSize;
+        SqlText deletion = $"DELETE FROM iridium_occurrence WHERE tenant = {tenant} AND id IN {ids}";
+        return await transaction.ChangePageAsync(deletion) || ids.Length == PageSize;
 
         // No group ever makes room for another, so a flood of new kinds cannot hide an earlier failure.
         Entry Admit(Entry entry)

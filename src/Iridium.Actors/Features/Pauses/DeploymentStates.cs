@@ -165,7 +165,7 @@ internal sealed class DeploymentStates(SqlDatabase database)
         List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, page.Distinct());
         if (!await ExistsAsync(transaction, pause))
             return false;
-        RunRepairs.DismissPage(transaction, programs, RunTable.Closed(WasDisabled, Db.Now));
+        await RunRepairs.DismissPageAsync(transaction, programs, RunTable.Closed(WasDisabled, Db.Now));
         return true;
     }
 

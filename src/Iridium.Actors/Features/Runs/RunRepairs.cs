@@ -13,7 +13,6 @@ namespace Iridium.Actors.Features.Runs;
 /// </remarks>
 internal static class RunRepairs
 {
-    private static readonly SqlText Dismissed = $"status = 'dismissed'";
     private static readonly SqlText CannotStart = $"(handler IS NULL AND call IS NULL)";
 
     /// <summary>Selects the open failures <c>f</c> of a program.</summary>
@@ -84,34 +83,37 @@ internal static class RunRepairs
 
     /// <summary>Dismisses about a page of the open failures of programs that the transaction has locked.</summary>
     /// <returns>The programs that had some, and have none left.</returns>
-    public static List<LockedProgram> DismissPage(
+    public static async ValueTask<List<LockedProgram>> DismissPageAsync(
         SqlTransaction transaction,
         List<LockedProgram> programs,
         SqlText? changes = null
     )
     {
         List<LockedProgram> done = [];
-        long room = TransactionSize.PageRows;
-        foreach (LockedProgram program in programs.Where(one => room > 0 && one.Record.OpenFailures > 0))
+        foreach (LockedProgram program in programs.TakeWhile(_ => !transaction.Size!.HasChangedPage))
         {
-            ChangePage(transaction, Db.Hidden(program.Tenant), FailedOf($"{program.Instance}"), changes ?? Dismissed);
-            Release(transaction, program.Record);
-            room -= program.Record.OpenFailures;
-            if (program.Record.OpenFailures <= TransactionSize.PageRows)
+            if (await DismissPageAsync(transaction, program, changes) >= Math.Max(1, program.Record.OpenFailures))
                 done.Add(program);
         }
         return done;
     }
 
+    /// <summary>The same for one program. It returns how many it has dismissed.</summary>
+    public static async ValueTask<int> DismissPageAsync(SqlTransaction write, LockedProgram program, SqlText? changes)
+    {
+        int count = await ChangePageAsync(write, program.Tenant, FailedOf($"{program.Instance}"), changes);
+        if (count > 0)
+            Release(write, program.Record);
+        return count;
+    }
+
     /// <summary>Dismisses a page of the open failures that were left to a name, and returns their number.</summary>
-    public static async ValueTask<long> DismissLeftAsync(SqlTransaction transaction, ProgramId name)
+    public static async ValueTask<int> DismissLeftAsync(SqlTransaction transaction, ProgramId name)
     {
         // No program's lock can keep a redelivery out.
         long? tenant = await TenantTable.LockAsync(transaction, name.Tenant);
         SqlText left = $"{FailedOf($"{RunTable.OwnerOf(name.Name)}")} AND +f.tenant = {tenant}";
-        SqlStatement dismissal = ChangePage(transaction, Db.Hidden(tenant ?? 0), left, Dismissed);
-        await transaction.FlushAsync();
-        return dismissal.Changes;
+        return await ChangePageAsync(transaction, tenant ?? 0, left, changes: null);
     }
 
     /// <summary>Marks the passivated programs <c>p</c> that match as failing, if they have an open failure.</summary>
@@ -136,13 +138,14 @@ internal static class RunRepairs
         Notices.AnnounceDismissal(transaction, program);
     }
 
-    /// <summary>Changes the first page of the runs that a query selects, which begins with its <c>FROM</c>.</summary>
-    /// <remarks><see cref="Db.Rows"/> would miss a run that the sweep is giving its group.</remarks>
-    private static SqlStatement ChangePage(SqlTransaction transaction, SqlText tenant, SqlText from, SqlText changes) =>
-        transaction.Add(
-            $"""
-            UPDATE iridium_run SET {changes} WHERE tenant = {tenant}
-                AND number IN (SELECT number {from} LIMIT {TransactionSize.PageRows:literal} {Db.Lock})
-            """
-        );
+    /// <summary>Dismisses or changes the first page of the runs that <see cref="FailedOf"/> selects.</summary>
+    /// <remarks><see cref="Db.Page"/> would miss a run that the sweep is giving its group.</remarks>
+    private static async ValueTask<int> ChangePageAsync(SqlTransaction write, long tenant, SqlText of, SqlText? changes)
+    {
+        SqlText sizes = Db.Paged($"number", StoreTable.BytesOf("iridium_run"), $"{of} {Db.Lock}");
+        long[] page = [.. await write.QueryAsync<long>($"SELECT number FROM {sizes} WHERE fits")];
+        SqlText runs = $"tenant = {Db.Hidden(tenant)} AND number IN {page}";
+        changes ??= SqlText.Raw("status = 'dismissed'");
+        return await write.ExecuteAsync($"UPDATE iridium_run SET {changes} WHERE {runs}");
+    }
 }

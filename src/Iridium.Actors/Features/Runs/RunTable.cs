@@ -538,7 +538,8 @@ internal sealed class RunTable(SqlDatabase database)
             {calls} AND ended_at IS NOT NULL AND status <> 'failed'
                 AND +number <= (SELECT number {calls} ORDER BY +number DESC LIMIT 1 OFFSET {MaxPerProgram:literal})
             """;
-        transaction.Add($"DELETE FROM iridium_run WHERE {Db.Rows($"{oldest} LIMIT {MaxPerProgram:literal}")}");
+        SqlText page = Db.Page("iridium_run", "iridium_run", oldest, MaxPerProgram);
+        transaction.Add($"DELETE FROM iridium_run WHERE {page}");
     }
 
     private static SqlText EndSend(ProgramRecord program, ProgramRun run, TimeSpan retention) =>

@@ -79,6 +79,24 @@ public sealed class BoundTests : StoreTest
     }
 
     [Fact]
+    public async Task The_bytes_of_updated_notices_count()
+    {
+        await Store.OpenAsync();
+        Database.Execute(
+            """
+            WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 17)
+            INSERT INTO iridium_inbox (tenant, key, kind, target, state, arguments)
+            SELECT 1, 'k' || i, 'watch', 'p', 'waiting', @bytes FROM n
+            """,
+            new byte[1 << 20]
+        );
+
+        await WriteAsync(write => write.Add($"UPDATE iridium_inbox AS n SET attempts = 1 WHERE n.tenant = 1"));
+
+        Assert.Matches("had \\d+ rows and 1782\\d{4} bytes.* UPDATE iridium_inbox", Report());
+    }
+
+    [Fact]
     public async Task A_commit_of_the_largest_input_result_snapshot_and_image_fits()
     {
         int payload = new IridiumOptions().Limits.MaxPayloadBytes;

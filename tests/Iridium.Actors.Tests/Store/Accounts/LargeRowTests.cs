@@ -2,6 +2,8 @@ using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Archives;
 using Iridium.Actors.Features.Events;
+using Iridium.Actors.Features.Failures;
+using Iridium.Runtime.Runs;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Iridium.Actors.Tests.Store;
@@ -35,6 +37,18 @@ public sealed class LargeRowTests : StoreTest
                 "call",
                 "deployment, program, key, status, event, started_at, ended_at, cause",
                 $"'', 'gone', i, 'cancelled', (SELECT MIN(number) FROM iridium_event), {At}, {At}, substr(@bytes, 1, 0)"
+            ),
+            ["failed timers"] = (
+                "run",
+                "call",
+                "deployment, program, key, status, instance, started_at, ended_at, cause",
+                $"'', name, i, 'failed', instance, {At}, {At}, substr(@bytes, 1, 0)"
+            ),
+            ["watches"] = (
+                "inbox",
+                "arguments",
+                "key, kind, target, state, due_at, awaits, attempts",
+                $"'w' || i, 'watch', name, 'postponed', {TestStore.Time(seconds: 100_000_000_000)}, 'gone', 7"
             ),
             ["results"] = (
                 "call",
@@ -149,6 +163,99 @@ public sealed class LargeRowTests : StoreTest
                 await store.DeletionJobs.StepAsync(job, 256, Now);
                 return Database.Count("iridium_tenant") > 0;
             });
+        }
+    }
+
+    /// <param name="unchanged">The rows that it has yet to change.</param>
+    /// <param name="left">How many of those one call may leave.</param>
+    [Theory]
+    [InlineData("failed timers", "dismiss", "run WHERE status = 'failed'", 0)]
+    [InlineData("failed timers", "group", "run WHERE failure_group = ''", 0)]
+    [InlineData("timers", "prune", "run WHERE call IS NOT NULL", Rows - 2)]
+    [InlineData("watches", "resume", "inbox WHERE attempts = 7", 0)]
+    [InlineData("watches", "wake", "inbox WHERE attempts = 7", Rows - 2)]
+    [InlineData("watches", "strand", "inbox WHERE attempts = 7", 0)]
+    [InlineData("watches", "clock", "inbox WHERE due_at > (SELECT MAX(written_at) FROM iridium_output)", 0)]
+    [InlineData("watches", "complete", "inbox", 0)]
+    public async Task No_transaction_rewrites_more_than_a_few_megabytes(
+        string kind,
+        string cause,
+        string unchanged,
+        int left
+    )
+    {
+        ProgramRecord program = await FillAsync(kind);
+        string far = TestStore.Time(seconds: 90_000_000_000);
+        await CommitAsync(Append(program, 2) with { Output = [new(0, Now, "x", false)] });
+        Database.Execute($"UPDATE iridium_output SET written_at = {far}");
+        List<long> counts = [];
+        Measure();
+        var database = new WatchedDatabase(SqlDatabase.Create(Store.Database.Location, NullLogger.Instance), Measure);
+        await using var store = new ProgramStore(database, Options, NullLogger.Instance);
+
+        await (
+            cause switch
+            {
+                "dismiss" => store.DismissAsync(program),
+                "group" => GroupAsync(),
+                "prune" => PruneAsync(),
+                "resume" => store.Inbox.ReleaseAsync(Tenant, deployment: null),
+                "wake" => database.WriteAsync(Tenant, "test", Wake),
+                "strand" => StrandAsync(),
+                "clock" => SetClockBackAsync(),
+                _ => CompleteAsync(),
+            }
+        );
+
+        Assert.Equal((Rows, left), (counts[0], counts[^1]));
+        Assert.InRange(counts.Zip(counts.Skip(1), (before, after) => before - after).Max(), 1, 4);
+
+        void Measure()
+        {
+            lock (counts)
+                counts.Add(Database.Count($"iridium_{unchanged}"));
+        }
+
+        async Task GroupAsync()
+        {
+            await database.WriteAsync(Tenant, "test", write =>
+            {
+                FailureInbox.AppendImported(write, TenantId);
+                return ValueTask.FromResult(true);
+            });
+            await new FailureInbox(database).DrainAsync(Tenant);
+        }
+
+        Task PruneAsync()
+        {
+            ProgramRun[] later = [.. Enumerable.Range(1, 1000).Select(key => new ProgramRun(-key, new(), Now, 0))];
+            return store.CommitAsync(Append(program, 3) with { Runs = later });
+        }
+
+        static ValueTask<bool> Wake(SqlTransaction write)
+        {
+            InboxTable.WakeAll(write, Tenant);
+            return ValueTask.FromResult(true);
+        }
+
+        Task StrandAsync()
+        {
+            Database.Execute("UPDATE iridium_inbox SET state = 'waiting', due_at = NULL");
+            return new Notices(database).WakeStrandedAsync(Tenant);
+        }
+
+        Task SetClockBackAsync()
+        {
+            Database.Execute($"UPDATE iridium_store SET clock_at = {far}");
+            return store.ClockCorrection.SweepAsync(Now, store.Schedules);
+        }
+
+        async Task CompleteAsync()
+        {
+            List<InboxRow> rows = [];
+            for (int key = 1; key <= Rows; key++)
+                rows.AddRange((await store.Inbox.ReadAsync(new(program.Id, $"w{key}"), isLarge: true)).Rows);
+            await Task.WhenAll(rows.Select(store.Inbox.CompleteAsync));
         }
     }
 

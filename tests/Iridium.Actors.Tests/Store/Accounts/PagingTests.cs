@@ -79,6 +79,37 @@ public sealed class PagingTests : StoreTest
         Assert.Equal(Segment, Database.Count("iridium_journal"));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_long_segment_is_removed_for_its_age_or_for_the_budget(bool isForBudget)
+    {
+        ProgramRecord program = await CreateWithHistoryAsync(snapshotAt: sequence => sequence >= Rows - 1);
+        Database.Execute($"UPDATE iridium_program SET oldest_at = created_at, history_end = {Rows - 1}");
+        var scan = new StorageScan(Store.Database, new(1), Database.Scalar("SELECT id FROM iridium_tenant"), Tenant);
+
+        await (isForBudget ? new HistoryBudget(Store.Database, scan).EnforceAsync(1) : SweepAsync(Now.AddDays(30)));
+
+        Assert.Equal([Rows], await JournalAsync(program));
+        Assert.Equal(1, Database.Count("iridium_journal"));
+    }
+
+    [Fact]
+    public async Task A_snapshot_begins_to_prune_a_long_segment_and_the_sweep_finishes_while_its_program_runs()
+    {
+        ProgramRecord program = await CreateWithHistoryAsync(snapshotAt: sequence => sequence is 5 or Rows);
+        Database.Execute("DELETE FROM iridium_output; UPDATE iridium_program SET oldest_at = NULL, owner = 1");
+        StoredEntry next = Entry(Rows + 1, time: Now.AddDays(30));
+
+        await CommitAsync(new(program, CommitKind.Append) { Entry = next, Snapshot = next });
+
+        Assert.InRange(Database.Count("iridium_journal"), Rows - TransactionSize.PageRows, Rows - 6);
+        StoredHistory history = await Store.History.LoadAllAsync(program, allowsDamage: true);
+        Assert.Equal((null, Rows + 1), (history.Damage, history.Entries.Single().SequenceNr));
+        await SweepAsync(Now.AddDays(30));
+        Assert.Equal(1, Database.Count("iridium_journal"));
+    }
+
     [Fact]
     public async Task Programs_with_large_rows_do_not_keep_the_sweep_from_going_on()
     {

@@ -3,7 +3,7 @@ using Iridium.Actors.Engine.Store.Sql;
 namespace Iridium.Actors.Engine.Store;
 
 /// <summary>
-/// Counts the rows that a transaction returns or changes, and the bytes that it sends, reads or deletes. Others wait
+/// Counts the rows that a transaction returns or changes, and the bytes that it sends, reads or overwrites. Others wait
 /// for as long as it runs, so one that exceeds <see cref="Bound"/> is a bug: its work must be divided into pages.
 /// </summary>
 internal sealed class TransactionSize
@@ -26,7 +26,7 @@ internal sealed class TransactionSize
     private long _boundedBytes;
     private long _changedCost;
 
-    /// <summary>False for the frequent transactions that tenants share, whose deletions must stay cheap.</summary>
+    /// <summary>False for the frequent transactions that tenants share, whose changes must stay cheap.</summary>
     public bool CountsRemovals { get; init; }
 
     public long Rows { get; private set; }
@@ -48,7 +48,7 @@ internal sealed class TransactionSize
         _boundedBytes += Math.Min(bytes, MaxValueBytes);
     }
 
-    /// <summary>Adds the values of a deleted row, and returns their size. SQLite overwrites them.</summary>
+    /// <summary>Adds the values of a deleted or updated row, and returns their size. SQLite overwrites them.</summary>
     public long AddRemoval(long bytes)
     {
         _changedCost += FairQueue.CostOf(rows: 1, bytes);

@@ -254,7 +254,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
                 long after = failed?.Rows[0].WholeStart ?? bounds.Rows[0].Previous;
                 HistoryRetention.Pin(transaction, instance, after, snapshot.SequenceNr, maxPinned, cutoff);
             }
-            HistoryRetention.Prune(transaction, instance, bounds.Rows, PendingCommit.SegmentRows, waiting?.Rows[0]);
+            HistoryRetention.Prune(transaction, instance, bounds.Rows, waiting?.Rows[0]);
         };
 
         SqlQuery<HistoryBounds>? FindSince(DateTimeOffset? start) =>

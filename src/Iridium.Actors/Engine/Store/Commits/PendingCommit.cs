@@ -13,12 +13,6 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
     /// </summary>
     private const long RowBytes = 200;
 
-    /// <summary>About how many entries a small program writes between two snapshots.</summary>
-    public const int SegmentRows = 512;
-
-    /// <summary>A larger program writes one more entry for about this much of its heap.</summary>
-    private const int HeapBytesPerEntry = 100;
-
     public PendingCommit(ProgramCommit commit)
         : base(TaskCreationOptions.RunContinuationsAsynchronously)
     {
@@ -64,7 +58,7 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
     /// <summary>About how much it writes.</summary>
     public long Bytes { get; }
 
-    /// <summary>About how many rows it changes. It can promote a run, or prune a segment of the journal.</summary>
+    /// <summary>About how many rows it changes. A kilobyte of a row that it writes again counts as one.</summary>
     public long Rows =>
         4
         + Commit.PromotedRows
@@ -73,13 +67,11 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
         + Commit.Failures.Count
         + Commit.CallWatches.Count
         + 2 * (Commit.Runs.Count + Commit.AcceptedEvents.Count + Commit.SettledHostCalls.Count)
-        + Math.Min(Snapshot?.SequenceNr ?? 0, PrunedRows)
-        + (RunTable.Prunes(Commit) ? RunTable.MaxPerProgram : 0)
+        + Commit.Runs.Sum(run => (long)(run.CallBytes >>> 10))
+        + Math.Min(Snapshot?.SequenceNr ?? 0, TransactionSize.PageRows)
+        + (RunTable.Prunes(Commit) ? RunTable.MaxPerProgram + TransactionSize.PageRows : 0)
         + (IsPacked || Closure.Of(Commit, retention: default) is null ? 0 : 4 * RowChange.FewRows)
         + EvictedChunks;
-
-    private long PrunedRows =>
-        Math.Min(2 * SegmentRows + (Commit.State?.MemoryBytes ?? 0) / HeapBytesPerEntry, SnapshotPolicy.MaxSegmentRows);
 
     /// <inheritdoc cref="OutputTable.MostEvicted"/>
     public int EvictedChunks { get; init; }

@@ -89,7 +89,6 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
         DateTimeOffset ended = HistoryRetention.Cutoff(now, endedRetention);
         DateTimeOffset names = HistoryRetention.Cutoff(now, nameRetention);
         DateTimeOffset jobs = HistoryRetention.Cutoff(now, options.EndedRetention);
-        DateTimeOffset history = HistoryRetention.Cutoff(now, options.HistoryRetention);
         var versions = new VersionPruning(store.Database, now, options.HistoryRetention);
         return
         [
@@ -109,7 +108,7 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
             select new Step(FirstUpTo(table.Name, table.ExpiresAt!, now, table.MayExpire), () =>
                 DeleteExpiredAsync(table, now)
             ),
-            new(FirstUpTo("iridium_program", "oldest_at", history), () => PruneByAgeAsync(now)),
+            new(FirstUpTo("iridium_program", "oldest_at", AgeLimit(now)), () => PruneByAgeAsync(now)),
             new(FirstUpTo("iridium_deployment", "check_at", now), versions.SweepAsync),
             new(JobTable.Sweepable(jobs, PageSize), () => store.Jobs.SweepAsync(jobs, PageSize)),
             new(store.Health.Sweepable(now), () => store.Health.SweepAsync(now)),
@@ -193,10 +192,14 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
             || state.LastFailure?.Time > cutoff
         );
 
+    /// <summary>A pruning that is unfinished is dated 1970, and is due even if history is kept for ever.</summary>
+    private DateTimeOffset AgeLimit(DateTimeOffset now) =>
+        new[] { HistoryRetention.Cutoff(now, options.HistoryRetention), DateTimeOffset.UnixEpoch.AddSeconds(1) }.Max();
+
     private Task<bool> PruneByAgeAsync(DateTimeOffset now)
     {
         const int Programs = PageSize / 8;
-        DateTimeOffset cutoff = HistoryRetention.Cutoff(now, options.HistoryRetention);
+        DateTimeOffset cutoff = AgeLimit(now);
         DateTimeOffset postponed = options.HistoryRetention < MinPostponement ? cutoff + MinPostponement : now;
         SqlText aged =
             $"SELECT instance FROM iridium_program WHERE oldest_at < {cutoff} ORDER BY oldest_at LIMIT {Programs}";
@@ -222,7 +225,9 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
                 DateTimeOffset? oldestAt = kept?.Timestamp ?? (mayWait ? postponed : null);
                 transaction.Add($"UPDATE iridium_program SET oldest_at = {oldestAt} WHERE instance = {instance}");
                 if (!mayWait)
-                    HistoryRetention.Prune(transaction, instance, history.Rows, TransactionSize.PageRows);
+                    HistoryRetention.Prune(transaction, instance, history.Rows);
+                else if (history.Rows is [var bounds])
+                    HistoryRetention.DeletePage(transaction, instance, bounds, bounds.HistoryEnd);
                 await transaction.FlushAsync();
                 if (transaction.Size!.HasChangedPage)
                 {

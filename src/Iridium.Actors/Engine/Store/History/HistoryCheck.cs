@@ -2,11 +2,14 @@ namespace Iridium.Actors.Engine.Store;
 
 /// <summary>Finds the damage in a program's retained history, and what can still be used.</summary>
 /// <remarks>
-/// The intact snapshots divide a history into segments. Retention removes all entries of a segment or none, and never
-/// those of the last one. Recovery needs only the last segment.
+/// The intact snapshots divide a history into segments. Retention removes all entries of a segment, or else marks it
+/// as <see cref="Pruned"/>. It leaves the last one, which is all that recovery needs.
 /// </remarks>
 internal sealed class HistoryCheck
 {
+    /// <summary>The checksum of the last entry of a segment that is being removed. No data has it.</summary>
+    public const long Pruned = long.MinValue;
+
     /// <param name="snapshots">In order.</param>
     /// <param name="entries">In order.</param>
     /// <param name="proven">A sequence number that another row proves to have been written.</param>
@@ -27,9 +30,12 @@ internal sealed class HistoryCheck
             Problems.Add($"Snapshot {snapshot.SequenceNr} is corrupt");
         }
         var remaining = new Queue<PackedEntry>(entries);
+        HashSet<long> marked = [.. entries.Where(entry => entry.Checksum == Pruned).Select(entry => entry.SequenceNr)];
         long after = 0;
         foreach (PackedEntry snapshot in Snapshots)
         {
+            while (marked.Contains(snapshot.SequenceNr) && remaining.Dequeue().SequenceNr < snapshot.SequenceNr)
+                continue;
             bool isPruned = !remaining.TryPeek(out PackedEntry? next) || next.SequenceNr > snapshot.SequenceNr;
             if (!isPruned && CheckSegment(instance, remaining, after, snapshot.SequenceNr) < snapshot.SequenceNr)
                 BrokenSegments.Add((after, snapshot.SequenceNr));

@@ -10,12 +10,14 @@ namespace Iridium.Actors.Engine.Store;
 /// <param name="ByAge">The latest that is older than the age limit.</param>
 /// <param name="NextAt">The time of the earliest that is within the age limit, unless that is the latest.</param>
 /// <param name="Cutoff">The age limit.</param>
+/// <param name="HistoryEnd">The latest that no waiting call precedes, as of the previous pruning.</param>
 internal sealed record HistoryBounds(
     long Previous,
     long? BySize,
     long ByAge,
     DateTimeOffset? NextAt,
-    DateTimeOffset Cutoff
+    DateTimeOffset Cutoff,
+    long HistoryEnd
 )
 {
     public long Start => Math.Min(Previous, Math.Max(BySize ?? Previous, ByAge));
@@ -81,7 +83,8 @@ internal static class HistoryRetention
                 COALESCE((SELECT MAX(a.sequence) FROM iridium_snapshot a
                     WHERE {Owned.By(instance)} AND a.sequence < COALESCE((SELECT s.sequence {firstRecent}),
                         latest.sequence)), 0) AS by_age,
-                (SELECT s.written_at {firstRecent}) AS next_at
+                (SELECT s.written_at {firstRecent}) AS next_at,
+                (SELECT history_end FROM iridium_program WHERE instance = {instance}) AS history_end
             FROM (SELECT sequence, bytes_before + length(data) AS total FROM iridium_snapshot
                 WHERE {Owned.By(instance)}
                 ORDER BY sequence DESC LIMIT 1) latest
@@ -91,7 +94,8 @@ internal static class HistoryRetention
                 row.LongOrNull("by_size"),
                 row.Long("by_age"),
                 row.TimeOrNull("next_at"),
-                cutoff
+                cutoff,
+                row.Long("history_end")
             )
         );
     }
@@ -109,7 +113,7 @@ internal static class HistoryRetention
             $"""
             SELECT (SELECT MIN(sequence) FROM iridium_snapshot WHERE {Owned.ByOuter}
                 AND sequence <= history_end AND (written_at >= {cutoff} OR sequence = history_end
-                    OR sequence >= {EndOfPage(entries, snapshots, TransactionSize.PageRows)}))
+                    OR sequence >= {EndOfPage(entries, snapshots)}))
             FROM iridium_program WHERE instance = {instance}
                 AND (EXISTS (SELECT 1 FROM iridium_snapshot WHERE {isOld})
                     OR EXISTS (SELECT 1 FROM iridium_journal WHERE {isOld}))
@@ -117,7 +121,7 @@ internal static class HistoryRetention
         );
         if (start == 0)
             return;
-        transaction.Add($"DELETE {entries} AND sequence <= {start}");
+        DeleteEntries(transaction, instance, $"{Owned.By(instance)} AND sequence <= {start}");
         transaction.Add($"DELETE {snapshots} AND sequence < {start}");
         transaction.Add(
             $"""
@@ -149,50 +153,73 @@ internal static class HistoryRetention
         SqlTransaction transaction,
         long instance,
         List<HistoryBounds> found,
-        int pageRows,
         HistoryBounds? waiting = null
     )
     {
         if (found is not [{ Previous: > 0 } bounds])
             return;
-        long start = Math.Min(bounds.Start, waiting?.WholeStart ?? long.MaxValue);
-        DateTimeOffset? nextAt = start < bounds.Start ? waiting!.NextAt : bounds.NextAt;
+        long historyEnd = Math.Min(bounds.Previous, waiting?.WholeStart ?? long.MaxValue);
+        DateTimeOffset? nextAt = historyEnd < bounds.Start ? waiting!.NextAt : bounds.NextAt;
+        SqlText hasMore = DeletePage(transaction, instance, bounds, historyEnd);
+        transaction.Add(
+            $"""
+            UPDATE iridium_program SET oldest_at = CASE WHEN {hasMore} THEN {DateTimeOffset.UnixEpoch} ELSE COALESCE(
+                CASE WHEN oldest_at IS NULL OR {nextAt} < oldest_at THEN {nextAt} ELSE oldest_at END,
+                (SELECT MIN(pin.written_at) {Pins(instance, bounds.Cutoff)})) END, history_end = {historyEnd}
+            WHERE instance = {instance}
+            """
+        );
+    }
+
+    /// <summary>Deletes a page of what the bounds allow, unless it is pinned or a waiting call needs it.</summary>
+    /// <returns>The condition that entries are left.</returns>
+    public static SqlText DeletePage(SqlTransaction transaction, long instance, HistoryBounds bounds, long historyEnd)
+    {
+        long start = Math.Min(bounds.Start, historyEnd);
+        if (start == 0)
+            return $"FALSE";
         SqlText pins = Pins(instance, bounds.Cutoff);
         SqlText oldSnapshots = $"""
             FROM iridium_snapshot WHERE {Owned.By(instance)} AND sequence < {start}
             AND NOT EXISTS (SELECT 1 {pins} AND iridium_snapshot.sequence BETWEEN pin.pinned_after AND pin.sequence)
             """;
-        SqlText oldEntries = $"""
-            FROM iridium_journal WHERE {Owned.By(instance)} AND sequence <= {start}
-            AND NOT EXISTS (SELECT 1 {pins} AND pin.sequence >= iridium_journal.sequence
-                AND pin.pinned_after < iridium_journal.sequence)
+        SqlText isOld = $"""
+            {Owned.By(instance)} AND sequence <= {start} AND NOT EXISTS (SELECT 1 {pins}
+                AND pin.sequence >= iridium_journal.sequence AND pin.pinned_after < iridium_journal.sequence)
             """;
-        transaction.Add(
-            $"""
-            UPDATE iridium_program SET oldest_at = COALESCE(
-                CASE WHEN oldest_at IS NULL OR {nextAt} < oldest_at THEN {nextAt} ELSE oldest_at END,
-                (SELECT MIN(pin.written_at) {pins})),
-                history_end = {Math.Min(bounds.Previous, waiting?.WholeStart ?? long.MaxValue)}
-            WHERE instance = {instance}
-            """
-        );
-        if (start == 0)
-            return;
+        SqlText oldEntries = $"FROM iridium_journal WHERE {isOld}";
         SqlText end = $"""
             (SELECT COALESCE(MIN(s.sequence), {start}) FROM iridium_snapshot s
-                WHERE {Owned.By(instance)} AND s.sequence >= {EndOfPage(oldEntries, oldSnapshots, pageRows)})
+                WHERE {Owned.By(instance)} AND s.sequence >= {EndOfPage(oldEntries, oldSnapshots)})
             """;
         transaction.Add($"DELETE {oldSnapshots} AND sequence < {end}");
         SqlText kept = $"COALESCE((SELECT MIN(sequence) {oldSnapshots}), {start})";
-        transaction.Add($"DELETE {oldEntries} AND sequence <= {kept}");
+        DeleteEntries(transaction, instance, $"{isOld} AND sequence <= {kept}");
+        return $"EXISTS (SELECT 1 {oldEntries})";
     }
 
-    /// <summary>Returns where the first page of either kind of row ends. A deletion goes on to a snapshot.</summary>
-    private static SqlText EndOfPage(SqlText entries, SqlText snapshots, int rows)
+    /// <summary>Deletes a page of some segments, and marks the one in which it ends.</summary>
+    private static void DeleteEntries(SqlTransaction transaction, long instance, SqlText condition)
+    {
+        transaction.Add(Db.DeletePage("iridium_journal", $"{condition} ORDER BY sequence"));
+        transaction.Add(
+            $"""
+            UPDATE iridium_journal SET checksum = {HistoryCheck.Pruned}, written_at = {DateTimeOffset.UnixEpoch}
+            WHERE {Owned.By(instance)} AND sequence = (SELECT MIN(sequence) FROM iridium_snapshot
+                WHERE {Owned.By(
+                instance
+            )} AND sequence >= (SELECT MIN(sequence) FROM iridium_journal WHERE {condition}))
+                AND checksum <> {HistoryCheck.Pruned}
+            """
+        );
+    }
+
+    /// <summary>Returns where the first page of either kind of row ends.</summary>
+    private static SqlText EndOfPage(SqlText entries, SqlText snapshots)
     {
         return $"(SELECT MIN(sequence) FROM ({Of(entries)} UNION ALL {Of(snapshots)}) both_kinds WHERE NOT fits)";
 
-        SqlText Of(SqlText from) =>
-            $"SELECT * FROM {Db.Paged($"sequence", $"length(data)", $"{from} ORDER BY sequence", rows)}";
+        static SqlText Of(SqlText from) =>
+            $"SELECT * FROM {Db.Paged($"sequence", $"length(data)", $"{from} ORDER BY sequence")}";
     }
 }

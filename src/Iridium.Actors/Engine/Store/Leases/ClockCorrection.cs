@@ -80,9 +80,9 @@ internal sealed class ClockCorrection(SqlDatabase database, ILogger logger)
     private async Task ResetAsync(string table, string column, SqlText latest, SqlText value)
     {
         (SqlText rows, SqlText time) = (SqlText.Raw(table), SqlText.Raw(column));
-        SqlText page = $"FROM {rows} WHERE {time} > {latest} LIMIT {PageSize} {Db.Lock}";
-        SqlText update = $"UPDATE {rows} SET {time} = {value} WHERE {Db.Rows(page)}";
-        while (await database.ExecuteAsync(NodeTask.Housekeeping, "sweep", update).ConfigureAwait(false) == PageSize)
+        SqlText page = Db.Page(table, table, $"FROM {rows} WHERE {time} > {latest} {Db.Lock}", PageSize);
+        SqlText update = $"UPDATE {rows} SET {time} = {value} WHERE {page}";
+        while (await database.ExecuteAsync(NodeTask.Housekeeping, "sweep", update).ConfigureAwait(false) > 0)
             continue;
     }
 }

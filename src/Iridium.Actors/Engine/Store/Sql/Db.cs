@@ -80,7 +80,7 @@ internal static class Db
             WINDOW w AS (ROWS UNBOUNDED PRECEDING)) page
             """;
 
-    /// <summary>Returns the condition that a row of a <see cref="StoreTable"/> is in a query's first page.</summary>
+    /// <summary>Returns the condition that a row is in a query's first page.</summary>
     /// <param name="alias">The table's name in that query, and in the one that gets the condition.</param>
     public static SqlText Page(string table, string alias, SqlText from, int rows = TransactionSize.PageRows)
     {
@@ -88,11 +88,12 @@ internal static class Db
         return $"{SqlText.Raw(alias)}.{Rows($"FROM {page} WHERE fits")}";
     }
 
-    /// <summary>Returns a statement that deletes a limited number of rows that cannot be large.</summary>
-    /// <param name="condition">It can end with an <c>ORDER BY</c>.</param>
-    public static SqlText DeletePage(string table, SqlText condition, int limit)
+    /// <summary>Deletes a <see cref="Page"/> of the rows that meet a condition, which can have an order.</summary>
+    /// <param name="limit">For rows that cannot be large: the number of them that makes a page.</param>
+    public static SqlText DeletePage(string table, SqlText condition, int? limit = null)
     {
-        SqlText from = $"FROM {SqlText.Raw(table)}";
-        return $"DELETE {from} WHERE {Rows($"{from} WHERE {condition} LIMIT {limit}")}";
+        SqlText from = $"FROM {SqlText.Raw(table)} WHERE {condition}";
+        SqlText page = limit is { } rows ? Rows($"{from} LIMIT {rows}") : Page(table, table, from);
+        return $"DELETE FROM {SqlText.Raw(table)} WHERE {page}";
     }
 }

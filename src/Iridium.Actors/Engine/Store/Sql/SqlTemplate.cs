@@ -38,14 +38,18 @@ internal sealed class SqlTemplate
     /// <summary>Whether it is a query that changes nothing.</summary>
     public bool IsSelect => _isSelect ??= ToString().StartsWith("SELECT", StringComparison.Ordinal);
 
-    /// <summary>The <see cref="StoreTable"/> from which it deletes without returning rows; otherwise empty.</summary>
-    public string DeletesFrom =>
-        field ??=
-            ToString().Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries) is ["DELETE", _, var name, .. var rest]
-            && !rest.Contains("RETURNING")
-            && StoreTable.All.Any(table => table.Name == name)
-                ? name
-                : "";
+    /// <summary>
+    /// The <see cref="StoreTable"/> from which it deletes, or whose runs or notices it updates, without returning rows;
+    /// otherwise empty. Those are updated in pages, and SQLite writes a whole row again for any change.
+    /// </summary>
+    public string Overwrites =>
+        field ??= ToString().Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries) switch
+        {
+            var words when words.Contains("RETURNING") => "",
+            ["DELETE", _, var name, ..] when StoreTable.All.Any(table => table.Name == name) => name,
+            ["UPDATE", var name and ("iridium_run" or "iridium_inbox"), ..] => name,
+            _ => "",
+        };
 
     /// <summary>The statement in PostgreSQL's dialect. It is null until it has been sent.</summary>
     public string? PostgreSql { get; set; }

@@ -26,7 +26,7 @@ internal abstract class SqlTransaction
 
     /// <summary>Adds a statement that returns no rows.</summary>
     public SqlStatement Add(SqlText sql) =>
-        Size is { CountsRemovals: true } size && sql.Template.DeletesFrom is [_, ..] table
+        Size is { CountsRemovals: true } size && sql.Template.Overwrites is [_, ..] table
             ? Add($"{sql} RETURNING {StoreTable.BytesOf(table)}", row => size.AddRemoval(row.As<long>()))
             : Submit(new SqlStatement(sql));
 
@@ -64,14 +64,14 @@ internal abstract class SqlTransaction
         return statement.Changes;
     }
 
-    /// <summary>Deletes a <see cref="Db.Page"/> of the rows that meet a condition, which can have an order.</summary>
+    /// <summary>Runs a statement that deletes or updates a <see cref="Db.Page"/>.</summary>
     /// <returns>Whether there may be more, or the transaction has no room for a page of another table.</returns>
-    public async ValueTask<bool> DeletePageAsync(string table, SqlText condition)
-    {
-        SqlText rows = $"FROM {SqlText.Raw(table)} WHERE";
-        return await ExecuteAsync($"DELETE {rows} {Db.Page(table, table, $"{rows} {condition}")}") > 0
-            && Size!.HasChangedPage;
-    }
+    public async ValueTask<bool> ChangePageAsync(SqlText sql) => await ExecuteAsync(sql) > 0 && Size!.HasChangedPage;
+
+    /// <inheritdoc cref="ChangePageAsync" path="/returns"/>
+    /// <inheritdoc cref="Db.DeletePage"/>
+    public ValueTask<bool> DeletePageAsync(string table, SqlText condition) =>
+        ChangePageAsync(Db.DeletePage(table, condition));
 
     /// <summary>Runs a query now.</summary>
     public async ValueTask<List<T>> QueryAsync<T>(SqlText sql, Func<SqlRow, T> map)

@@ -225,8 +225,10 @@ internal sealed partial record StoreTable(string Name, string Size)
     /// <summary>Returns an expression for the bytes of a row's own values.</summary>
     public static SqlText BytesOf(string table, string? alias = null)
     {
-        MatchCollection values = Length().Matches(All.Append(Programs).Single(one => one.Name == table).Size);
-        string Term(Match value) => $" + COALESCE(octet_length({alias ?? table}.{value.Groups[1]}), 0)";
+        MatchCollection values = Length()
+            .Matches(All.Append(Programs).FirstOrDefault(t => t.Name == table)?.Size ?? "");
+        string prefix = alias is null ? "" : $"{alias}.";
+        string Term(Match value) => $" + COALESCE(octet_length({prefix}{value.Groups[1]}), 0)";
         return SqlText.Raw($"(0{string.Concat(values.Select(Term))})");
     }
 

@@ -33,7 +33,7 @@ internal sealed class InboxTable(SqlDatabase database)
     /// <summary>How many events of an instance one read returns.</summary>
     public const int PageRows = 4;
 
-    /// <summary>The rows that one statement wakes or takes the due time from.</summary>
+    /// <summary>The events that one statement wakes or takes the due time from.</summary>
     private const int MaxChangedRows = 2000;
 
     /// <summary>The scheduler leaves an event to the node that has written it for this long.</summary>
@@ -51,7 +51,7 @@ internal sealed class InboxTable(SqlDatabase database)
     };
 
     // On SQLite, the commits of all tenants would queue behind a transaction for each refusal.
-    private readonly Batcher<(SqlText Change, int MaxRows), SqlStatement> _writes = new(
+    private readonly Batcher<(SqlText Change, long Cost), SqlStatement> _writes = new(
         database,
         lanes: 1,
         (shared, all) =>
@@ -60,7 +60,7 @@ internal sealed class InboxTable(SqlDatabase database)
             )
     )
     {
-        BytesOf = one => FairQueue.CostOf(one.MaxRows, bytes: 0),
+        BytesOf = one => one.Cost,
     };
 
     /// <param name="IsForTimer">Whether to read <see cref="InboxPage.Unrouted"/> too.</param>
@@ -75,6 +75,10 @@ internal sealed class InboxTable(SqlDatabase database)
             WHERE n.tenant = {tenant} AND n.target = {target} AND n.kind = 'event' AND n.position >= {from - 1}
             ORDER BY n.position, n.number
             """;
+
+    /// <inheritdoc cref="Db.Page"/>
+    public static SqlText PageOf(SqlText from, int rows = TransactionSize.PageRows) =>
+        Db.Page("iridium_inbox", "iridium_inbox", from, rows);
 
     /// <summary>Locks the rows that a commit must delete, and returns a query for each.</summary>
     public static SqlStatement[] LockAccepted(SqlTransaction transaction, ProgramCommit commit)
@@ -139,10 +143,10 @@ internal sealed class InboxTable(SqlDatabase database)
             FROM iridium_inbox {Db.Index("iridium_inbox_range")}
             WHERE tenant = {TenantTable.IdOf(tenant)} AND state IN ('blocked', 'postponed')
                 AND due_at > (SELECT {Db.NowPlus(-5 * Grace)})
-            ORDER BY state DESC LIMIT {MaxChangedRows} {Db.SkipLocked}
+            ORDER BY state DESC {Db.SkipLocked}
             """;
         transaction.Add(
-            $"UPDATE iridium_inbox SET due_at = {Db.Now}, attempts = 1, revision = revision + 1 WHERE {Db.Rows(paused)}"
+            $"UPDATE iridium_inbox SET due_at = {Db.Now}, attempts = 1, revision = revision + 1 WHERE {PageOf(paused)}"
         );
     }
 
@@ -154,8 +158,8 @@ internal sealed class InboxTable(SqlDatabase database)
     public static void WakeBlocked(SqlTransaction transaction)
     {
         // The others follow within InboxPolicy.UnlessWoken.
-        SqlText blocked = $"FROM iridium_inbox WHERE state = 'blocked' LIMIT {MaxChangedRows} {Db.SkipLocked}";
-        transaction.Add($"UPDATE iridium_inbox SET due_at = {Db.Now} WHERE {Db.Rows(blocked)}");
+        SqlText blocked = $"FROM iridium_inbox WHERE state = 'blocked' {Db.SkipLocked}";
+        transaction.Add($"UPDATE iridium_inbox SET due_at = {Db.Now} WHERE {PageOf(blocked, MaxChangedRows)}");
     }
 
     /// <summary>Reads the first rows of a queue.</summary>
@@ -194,7 +198,7 @@ internal sealed class InboxTable(SqlDatabase database)
                 """;
         }
         return WriteAsync(
-            row.Target.Tenant,
+            row,
             $"""
             UPDATE iridium_inbox SET state = {postponement.State}, due_at = {due},
                 attempts = attempts + 1, revision = revision + 1, reason = {postponement.Reason}
@@ -214,7 +218,7 @@ internal sealed class InboxTable(SqlDatabase database)
             LIMIT {MaxChangedRows:literal} {Db.SkipLocked}
             """;
         return WriteAsync(
-            first.Target.Tenant,
+            first,
             $"""
             UPDATE iridium_inbox SET state = 'queued', due_at = NULL
             WHERE EXISTS (SELECT 1 {Unchanged(first)}) AND {Db.Rows(followers)}
@@ -232,7 +236,7 @@ internal sealed class InboxTable(SqlDatabase database)
             $"UPDATE iridium_inbox SET state = 'delivered', due_at = NULL",
             $"DELETE FROM iridium_inbox"
         );
-        return WriteAsync(notice.Target.Tenant, $"{change} WHERE {Db.Rows(Unchanged(notice))}");
+        return WriteAsync(notice, $"{change} WHERE {Db.Rows(Unchanged(notice))}");
     }
 
     /// <summary>Returns the ranges that have due rows, and in the same statement what else is due.</summary>
@@ -284,10 +288,10 @@ internal sealed class InboxTable(SqlDatabase database)
         SqlText postponed = $"""
             FROM iridium_inbox {Db.Index("iridium_inbox_range")}
             WHERE tenant = {TenantTable.IdOf(tenant)} AND state = 'postponed' AND due_at IS NOT NULL
-                AND COALESCE(deployment = {deployment}, TRUE) LIMIT {MaxChangedRows} {Db.SkipLocked}
+                AND COALESCE(deployment = {deployment}, TRUE) {Db.SkipLocked}
             """;
-        SqlText wake = $"UPDATE iridium_inbox SET {MakeDue} WHERE {Db.Rows(postponed)}";
-        while (await database.ExecuteAsync(tenant, "resume", wake).ConfigureAwait(false) == MaxChangedRows)
+        SqlText wake = $"UPDATE iridium_inbox SET {MakeDue} WHERE {PageOf(postponed)}";
+        while (await database.WriteAsync(tenant, "resume", write => write.ChangePageAsync(wake)).ConfigureAwait(false))
             continue;
     }
 
@@ -464,6 +468,11 @@ internal sealed class InboxTable(SqlDatabase database)
         };
     }
 
-    private async Task<bool> WriteAsync(string tenant, SqlText change, int maxRows = 1) =>
-        (await _writes.RunAsync(tenant, (change, maxRows)).ConfigureAwait(false)).Changes > 0;
+    /// <remarks>A notice has its payload in its row. One that was read without it is large.</remarks>
+    private async Task<bool> WriteAsync(InboxRow row, SqlText change, int maxRows = 1)
+    {
+        long bytes = row.Kind == InboxKind.Event ? 0 : row.Payload?.Length ?? TransactionSize.Page;
+        long cost = FairQueue.CostOf(maxRows, bytes);
+        return (await _writes.RunAsync(row.Target.Tenant, (change, cost)).ConfigureAwait(false)).Changes > 0;
+    }
 }

@@ -148,12 +148,11 @@ internal sealed class Notices(SqlDatabase database)
     public async Task WakeStrandedAsync(string tenant)
     {
         SqlText page = $"""
-            FROM iridium_inbox n WHERE n.tenant = {TenantTable.IdOf(tenant)}
-                AND {AwaitsProgram} AND (SELECT 1 FROM iridium_program p {Db.ByName} WHERE p.tenant = n.tenant
-                    AND p.name = n.awaits AND {StoredStatus.IsAlive("p")} AND {CatalogTable.IsVisible}) IS NULL
-            LIMIT {TransactionSize.PageRows:literal}
+            FROM iridium_inbox WHERE tenant = {TenantTable.IdOf(tenant)} AND {AwaitsProgram}
+                AND (SELECT 1 FROM iridium_program p {Db.ByName} WHERE p.tenant = iridium_inbox.tenant
+                    AND p.name = awaits AND {StoredStatus.IsAlive("p")} AND {CatalogTable.IsVisible}) IS NULL
             """;
-        SqlText update = $"UPDATE iridium_inbox SET {InboxTable.MakeDue} WHERE {Db.Rows(page)}";
+        SqlText update = $"UPDATE iridium_inbox SET {InboxTable.MakeDue} WHERE {InboxTable.PageOf(page)}";
         while (await database.DeleteAsync(tenant, update).ConfigureAwait(false) > 0)
             continue;
     }
