@@ -112,6 +112,24 @@ public sealed class HistoryTests : StoreTest
         Assert.Equal(0, Database.Count("iridium_program WHERE oldest_at IS NOT NULL"));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_sweep_removes_only_a_marked_segment_while_a_failure_may_be_retried(bool isMarked)
+    {
+        ProgramRecord program = await CreateAsync("p");
+        for (int i = 2; i <= 5; i++)
+            await CommitAsync(Append(program, i) with { Snapshot = Entry(i, time: Now.AddDays(i)) });
+        await CommitAsync(Checkpoint(program, Passivated with { LastFailure = new(Now.AddDays(99), "", "", "", "") }));
+        if (isMarked)
+            Database.Execute($"UPDATE iridium_journal SET checksum = {HistoryCheck.Pruned} WHERE sequence = 4");
+
+        await SweepAsync(Now.AddDays(100));
+
+        Assert.Equal(4, Database.Count("iridium_journal WHERE sequence <> 4"));
+        Assert.Equal(isMarked ? 0 : 1, Database.Count("iridium_journal WHERE sequence = 4"));
+    }
+
     [Fact]
     public async Task The_sweep_pauses_although_waiting_programs_keep_history_beyond_a_short_retention()
     {

@@ -50,29 +50,22 @@ internal sealed class EventRouter(SqlDatabase database)
         bool IsRedelivered
     );
 
-    /// <summary>Reads the deployments that get events, which the disabled ones do not.</summary>
-    /// <param name="deployment">Null for a page of those that have handlers.</param>
-    /// <param name="after">The name after which that page begins.</param>
-    public static SqlQuery<Subscriber> ReadSubscribers(
-        SqlTransaction transaction,
-        SqlText tenant,
-        string? deployment = null,
-        string after = ""
-    )
-    {
-        SqlText latest = $"""
+    /// <summary>Selects the latest versions <c>d</c> that get events, which the disabled ones do not.</summary>
+    public static SqlText Enabled(SqlText tenant) =>
+        $"""
             {OriginTable.Latest(tenant)}
-                AND {SqlText.If(deployment is null, $"d.handlers <> '' AND d.name > {after}", $"d.name = {deployment}")}
-                AND COALESCE({DeploymentStates.Of($"d.tenant", $"d.name")}, 'active') <> 'disabled' ORDER BY d.name
+                AND COALESCE({DeploymentStates.Of($"d.tenant", $"d.name")}, 'active') <> 'disabled'
             """;
-        if (deployment is null)
-            latest = $"FROM iridium_deployment d WHERE {Db.Page("iridium_deployment", "d", latest)} ORDER BY d.name";
-        return transaction.Add($"SELECT d.name, d.version, d.handlers {latest}", row => new Subscriber(
+
+    public static SqlQuery<Subscriber> ReadSubscribers(SqlTransaction transaction, SqlText tenant, string deployment) =>
+        ReadSubscribers(transaction, $"{Enabled(tenant)} AND d.name = {deployment}");
+
+    public static SqlQuery<Subscriber> ReadSubscribers(SqlTransaction transaction, SqlText from) =>
+        transaction.Add($"SELECT d.name, d.version, d.handlers {from}", row => new Subscriber(
             row.Text("name"),
             row.Int("version"),
             [.. Handler.Parse(row.TextOrNull("handlers") ?? "")]
         ));
-    }
 
     /// <summary>Reads the runs of some events in a deployment, and gives each <see cref="Recipients.Of"/>.</summary>
     public static async ValueTask<Func<long, PastRun[]>> ReadRunsAsync(

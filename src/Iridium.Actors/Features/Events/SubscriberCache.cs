@@ -51,36 +51,49 @@ internal sealed class SubscriberCache(SqlDatabase database)
     {
         if (_known.Find(tenant) is { } cached)
             return cached;
-        KnownSubscribers? known = null;
-        SqlQuery<Subscriber> page;
-        do
-        {
-            (SqlQuery<KnownSubscribers> owner, page) = await database
-                .ReadAsync(tenant, read =>
-                    ValueTask.FromResult(ReadPage(read, tenant, after: known?.All[^1].Deployment ?? ""))
-                )
-                .ConfigureAwait(false);
-            known ??= owner.Rows.SingleOrDefault();
-            known?.All.AddRange(page.Rows);
-        } while (known is not null && page.Count > 0);
+        KnownSubscribers? known = await ReadAsync(database, tenant).ConfigureAwait(false);
         // A refusal writes nothing, and so would never notice that it is out of date.
         if (known is { IsFrozen: false })
             _known.Set(tenant, tenant, known);
         return known;
     }
 
-    private static (SqlQuery<KnownSubscribers>, SqlQuery<Subscriber>) ReadPage(
+    /// <summary>Reads a tenant's subscribers in pages. The last name ends them, which saves an empty page.</summary>
+    public static async ValueTask<KnownSubscribers?> ReadAsync(SqlDatabase database, string tenant)
+    {
+        KnownSubscribers? known = null;
+        while (true)
+        {
+            var (owner, page) = await database
+                .ReadAsync(tenant, read =>
+                    ValueTask.FromResult(ReadPage(read, tenant, after: known?.All[^1].Deployment ?? ""))
+                )
+                .ConfigureAwait(false);
+            (KnownSubscribers? current, string? last) = owner.Rows.SingleOrDefault();
+            known ??= current;
+            known?.All.AddRange(page.Rows);
+            if (known is null || page.Count == 0 || page.Rows[^1].Deployment == last)
+                return known;
+        }
+    }
+
+    private static (SqlQuery<(KnownSubscribers, string?)>, SqlQuery<Subscriber>) ReadPage(
         SqlTransaction transaction,
         string tenant,
         string after
-    ) =>
-        (
-            transaction.Add(
-                $"""
-                SELECT id, stamp, {PauseTable.IsFrozen($"t.id")} AS frozen FROM iridium_tenant t WHERE name = {tenant}
-                """,
-                row => new KnownSubscribers(tenant, row.Long("id"), row.Long("stamp"), row.Bool("frozen"), [])
-            ),
-            EventRouter.ReadSubscribers(transaction, TenantTable.RowOf(tenant), after: after)
+    )
+    {
+        SqlText all = $"{EventRouter.Enabled(TenantTable.RowOf(tenant))} AND d.handlers <> ''";
+        SqlText next = $"{all} AND d.name > {after} ORDER BY d.name";
+        SqlText page = $"FROM iridium_deployment d WHERE {Db.Page("iridium_deployment", "d", next)} ORDER BY d.name";
+        var owner = transaction.Add<(KnownSubscribers, string?)>(
+            $"""
+            SELECT id, stamp, {PauseTable.IsFrozen($"t.id")} AS frozen,
+                (SELECT d.name {all} ORDER BY d.name DESC LIMIT 1) AS last_name
+            FROM iridium_tenant t WHERE name = {tenant}
+            """,
+            row => (new(tenant, row.Long("id"), row.Long("stamp"), row.Bool("frozen"), []), row.TextOrNull("last_name"))
         );
+        return (owner, EventRouter.ReadSubscribers(transaction, page));
+    }
 }

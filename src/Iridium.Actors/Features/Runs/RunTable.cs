@@ -75,9 +75,6 @@ internal sealed class RunTable(SqlDatabase database)
     /// <summary>The stored status of a run that <see cref="ProgramRun.IsObserved"/>.</summary>
     private const string Raised = "raised";
 
-    /// <summary>Pruning reads all runs of a program. Keys are hashes, so one run in this many does it.</summary>
-    private const int PruneInterval = 256;
-
     /// <summary>What a list needs from a run <c>r</c>, which is not its packed instance.</summary>
     private static readonly SqlText Columns = $"""
         r.number, r.program, r.key, r.cause, r.status, r.started_at, r.ended_at, r.output_start, r.output_end,
@@ -133,7 +130,11 @@ internal sealed class RunTable(SqlDatabase database)
 
     /// <summary>Returns whether a commit deletes a page of its program's oldest runs.</summary>
     public static bool Prunes(ProgramCommit commit) =>
-        commit.Runs.Any(run => run.Key % PruneInterval == 0 && run.Cause.Trigger != "Event");
+        commit.Runs.Any(run => run.Key % PruneInterval(run) == 0 && run.Cause.Trigger != "Event");
+
+    /// <summary>One hashed key in this many prunes. That deletes only a page, so large runs need it sooner.</summary>
+    private static long PruneInterval(ProgramRun run) =>
+        Math.Clamp(TransactionSize.Page / 4 / (1 + (run.Call?.Length ?? 0)), 1, 256);
 
     public static void Write(SqlTransaction transaction, PendingCommit pending, TimeSpan retention)
     {
@@ -292,17 +293,13 @@ internal sealed class RunTable(SqlDatabase database)
     /// <summary>Returns whether an event is for an instance that has a waiting run.</summary>
     public async Task<bool> HasWaitingAsync(string tenant, StoredEvent published)
     {
+        KnownSubscribers? known = await SubscriberCache.ReadAsync(database, tenant).ConfigureAwait(false);
         var targets =
-            from subscriber in Paging.ReadAllAsync<Subscriber>(pageSize: 1, ReadAfter, default)
+            from subscriber in (known?.All ?? []).ToAsyncEnumerable()
             from route in subscriber.Route(published, salt: 0)
             where !route.IsPlain
             select new ProgramId(tenant, route.Target);
         return await targets.Distinct().AnyAsync((target, _) => new(HasWaitingAsync(target))).ConfigureAwait(false);
-
-        Task<IReadOnlyList<Subscriber>> ReadAfter(Subscriber? last) =>
-            database.ReadAsync<IReadOnlyList<Subscriber>>(tenant, read =>
-                new(EventRouter.ReadSubscribers(read, TenantTable.IdOf(tenant), after: last?.Deployment ?? "").Rows)
-            );
     }
 
     /// <summary>Returns the key of a program's latest open failure that is no send; null if there is none.</summary>

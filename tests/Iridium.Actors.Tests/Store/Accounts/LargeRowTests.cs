@@ -220,7 +220,8 @@ public sealed class LargeRowTests : StoreTest
         {
             await database.WriteAsync(Tenant, "test", write =>
             {
-                FailureInbox.AppendImported(write, TenantId);
+                for (int key = 1; key <= Rows; key++)
+                    FailureInbox.AppendImported(write, $"FROM iridium_run WHERE key = {key}");
                 return ValueTask.FromResult(true);
             });
             await new FailureInbox(database).DrainAsync(Tenant);
@@ -284,6 +285,36 @@ public sealed class LargeRowTests : StoreTest
 
         static IAsyncEnumerable<T> All<T>(Func<T?, Task<IReadOnlyList<T>>> readAfter)
             where T : class => Paging.ReadAllAsync(pageSize: 1, readAfter, default);
+    }
+
+    [Fact]
+    public async Task Pruning_keeps_up_with_runs_that_have_large_arguments()
+    {
+        ProgramRecord program = await CreateAsync("p");
+        var run = new ProgramRun(0, new(), Now, 0) { Status = RunStatus.Cancelled, EndedAt = Now };
+        run = run with { Call = new byte[16 << 10] };
+
+        foreach (ProgramRun[] some in Enumerable.Range(1, 1536).Select(key => run with { Key = -key }).Chunk(32))
+            await CommitAsync(new(program, CommitKind.Append) { Runs = some });
+
+        Assert.Equal(Features.Runs.RunTable.MaxPerProgram, Database.Count("iridium_run"));
+    }
+
+    [Fact]
+    public async Task Subscribers_that_fit_into_a_page_take_one_transaction()
+    {
+        DeploymentRecord first = await DeployAsync("app");
+        await DeployAsync("without-handlers");
+        Assert.True(await Store.Deployments.AddAsync(first with { Version = 2, Handlers = "go f Subject" }));
+        var database = new WatchedDatabase(SqlDatabase.Create(Store.Database.Location, NullLogger.Instance), () => { });
+        await using var store = new ProgramStore(database, Options, NullLogger.Instance);
+        await store.OpenAsync();
+        int before = database.Reads;
+
+        Assert.Single((await store.Events.Subscribers.FindAsync(Tenant))!.All);
+        Assert.False(await store.Runs.HasWaitingAsync(Tenant, new StoredEvent { Type = "other", Subject = "a" }));
+
+        Assert.Equal(before + 2, database.Reads);
     }
 
     [Fact]
@@ -378,6 +409,8 @@ public sealed class LargeRowTests : StoreTest
     private sealed class WatchedDatabase(SqlDatabase inner, Action onWrite)
         : SqlDatabase(inner.Location, NullLogger.Instance)
     {
+        public int Reads { get; private set; }
+
         public override bool IsRejection(Exception? cause) => inner.IsRejection(cause);
 
         public override ValueTask DisposeAsync() => inner.DisposeAsync();
@@ -387,6 +420,8 @@ public sealed class LargeRowTests : StoreTest
             T result = await inner.RunAsync(body, isWrite);
             if (isWrite)
                 onWrite();
+            else
+                Reads++;
             return result;
         }
 

@@ -111,6 +111,23 @@ public sealed class PagingTests : StoreTest
     }
 
     [Fact]
+    public async Task The_sweep_finishes_a_recent_segment_that_the_budget_has_begun_to_remove()
+    {
+        ProgramRecord program = await CreateWithHistoryAsync(snapshotAt: sequence => sequence >= Rows - 1);
+        Database.Execute($"UPDATE iridium_program SET oldest_at = NULL, history_end = {Rows - 1}");
+        await Store.Database.WriteAsync(Tenant, "test", async write =>
+        {
+            await HistoryRetention.DropBeforeAsync(write, program.Instance, Now.AddDays(1));
+            return true;
+        });
+        Assert.Equal(Rows - TransactionSize.PageRows, Database.Count("iridium_journal"));
+
+        await SweepAsync(Now);
+
+        Assert.Equal(1, Database.Count("iridium_journal"));
+    }
+
+    [Fact]
     public async Task Programs_with_large_rows_do_not_keep_the_sweep_from_going_on()
     {
         var failed = Passivated with { LastFailure = new(Now, "f", "Error", new string('x', 1 << 20), "") };

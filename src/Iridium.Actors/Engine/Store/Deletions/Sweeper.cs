@@ -213,8 +213,9 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
             var outputs = programs.ConvertAll(program =>
                 OutputTable.FindFirstSince(transaction, program.Instance, cutoff)
             );
+            var marks = programs.ConvertAll(program => HistoryRetention.FindMarked(transaction, program.Instance));
             await transaction.FlushAsync();
-            foreach ((LockedProgram program, var history, var output) in programs.Zip(histories, outputs))
+            foreach (var ((program, history, output), mark) in programs.Zip(histories, outputs).Zip(marks))
             {
                 long instance = program.Instance;
                 (long Offset, DateTimeOffset Timestamp)? kept = output.Rows is [var first] ? first : null;
@@ -224,17 +225,15 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
                 bool mayWait = MayBeRetried(program.Record, now, cutoff);
                 DateTimeOffset? oldestAt = kept?.Timestamp ?? (mayWait ? postponed : null);
                 transaction.Add($"UPDATE iridium_program SET oldest_at = {oldestAt} WHERE instance = {instance}");
-                if (!mayWait)
+                if (mark.Rows is [long end])
+                    HistoryRetention.DeleteMarked(transaction, instance, end);
+                else if (!mayWait)
                     HistoryRetention.Prune(transaction, instance, history.Rows);
-                else if (history.Rows is [var bounds])
-                    HistoryRetention.DeletePage(transaction, instance, bounds, bounds.HistoryEnd);
                 await transaction.FlushAsync();
-                if (transaction.Size!.HasChangedPage)
+                if (mark.Count > 0 || transaction.Size!.HasChangedPage)
                 {
                     // The program may have more, so the next page begins with it.
-                    transaction.Add(
-                        $"UPDATE iridium_program SET oldest_at = {DateTimeOffset.UnixEpoch} WHERE instance = {instance}"
-                    );
+                    transaction.Add(HistoryRetention.Unfinished(instance));
                     return true;
                 }
             }

@@ -10,14 +10,12 @@ namespace Iridium.Actors.Engine.Store;
 /// <param name="ByAge">The latest that is older than the age limit.</param>
 /// <param name="NextAt">The time of the earliest that is within the age limit, unless that is the latest.</param>
 /// <param name="Cutoff">The age limit.</param>
-/// <param name="HistoryEnd">The latest that no waiting call precedes, as of the previous pruning.</param>
 internal sealed record HistoryBounds(
     long Previous,
     long? BySize,
     long ByAge,
     DateTimeOffset? NextAt,
-    DateTimeOffset Cutoff,
-    long HistoryEnd
+    DateTimeOffset Cutoff
 )
 {
     public long Start => Math.Min(Previous, Math.Max(BySize ?? Previous, ByAge));
@@ -83,8 +81,7 @@ internal static class HistoryRetention
                 COALESCE((SELECT MAX(a.sequence) FROM iridium_snapshot a
                     WHERE {Owned.By(instance)} AND a.sequence < COALESCE((SELECT s.sequence {firstRecent}),
                         latest.sequence)), 0) AS by_age,
-                (SELECT s.written_at {firstRecent}) AS next_at,
-                (SELECT history_end FROM iridium_program WHERE instance = {instance}) AS history_end
+                (SELECT s.written_at {firstRecent}) AS next_at
             FROM (SELECT sequence, bytes_before + length(data) AS total FROM iridium_snapshot
                 WHERE {Owned.By(instance)}
                 ORDER BY sequence DESC LIMIT 1) latest
@@ -94,8 +91,7 @@ internal static class HistoryRetention
                 row.LongOrNull("by_size"),
                 row.Long("by_age"),
                 row.TimeOrNull("next_at"),
-                cutoff,
-                row.Long("history_end")
+                cutoff
             )
         );
     }
@@ -122,6 +118,7 @@ internal static class HistoryRetention
         if (start == 0)
             return;
         DeleteEntries(transaction, instance, $"{Owned.By(instance)} AND sequence <= {start}");
+        transaction.Add($"{Unfinished(instance)} AND EXISTS (SELECT 1 {entries} AND sequence <= {start})");
         transaction.Add($"DELETE {snapshots} AND sequence < {start}");
         transaction.Add(
             $"""
@@ -171,9 +168,31 @@ internal static class HistoryRetention
         );
     }
 
+    /// <summary>Returns the statement that has the sweep continue with a program at once.</summary>
+    public static SqlText Unfinished(long instance) =>
+        $"UPDATE iridium_program SET oldest_at = {DateTimeOffset.UnixEpoch} WHERE instance = {instance}";
+
+    /// <summary>Finds the end of the first segment that is marked as <see cref="HistoryCheck.Pruned"/>.</summary>
+    public static SqlQuery<long> FindMarked(SqlTransaction transaction, long instance) =>
+        transaction.Add<long>(
+            $"""
+            SELECT s.sequence FROM iridium_snapshot s WHERE {Owned.By(instance)} AND {HistoryCheck.Pruned} = (
+                SELECT j.checksum FROM iridium_journal j WHERE {Owned.By(instance)} AND j.sequence = s.sequence)
+            ORDER BY s.sequence LIMIT 1
+            """
+        );
+
+    /// <summary>Deletes a page of a marked segment. Nothing can replay it, so no bound or pin protects it.</summary>
+    public static void DeleteMarked(SqlTransaction transaction, long instance, long end)
+    {
+        SqlText rows = $"{Owned.By(instance)} AND sequence <= {end}";
+        SqlText start = $"(SELECT COALESCE(MAX(sequence), 0) FROM iridium_snapshot WHERE {rows} AND sequence < {end})";
+        transaction.Add(Db.DeletePage("iridium_journal", $"{rows} AND sequence > {start} ORDER BY sequence"));
+    }
+
     /// <summary>Deletes a page of what the bounds allow, unless it is pinned or a waiting call needs it.</summary>
     /// <returns>The condition that entries are left.</returns>
-    public static SqlText DeletePage(SqlTransaction transaction, long instance, HistoryBounds bounds, long historyEnd)
+    private static SqlText DeletePage(SqlTransaction transaction, long instance, HistoryBounds bounds, long historyEnd)
     {
         long start = Math.Min(bounds.Start, historyEnd);
         if (start == 0)
@@ -206,9 +225,8 @@ internal static class HistoryRetention
             $"""
             UPDATE iridium_journal SET checksum = {HistoryCheck.Pruned}, written_at = {DateTimeOffset.UnixEpoch}
             WHERE {Owned.By(instance)} AND sequence = (SELECT MIN(sequence) FROM iridium_snapshot
-                WHERE {Owned.By(
-                instance
-            )} AND sequence >= (SELECT MIN(sequence) FROM iridium_journal WHERE {condition}))
+                WHERE {Owned.By(instance)}
+                    AND sequence >= (SELECT MIN(sequence) FROM iridium_journal WHERE {condition}))
                 AND checksum <> {HistoryCheck.Pruned}
             """
         );
