@@ -64,7 +64,14 @@ internal sealed class ImportTable(SqlDatabase database)
                 TryInsertAsync(transaction, id, tenant)
             );
             if (await insert.ConfigureAwait(false) is { } tenantId)
+            {
+                // The archive can bring a deleted parent back with its children, and those are not its tombstone's.
+                SqlText parents = $"FROM iridium_tombstone WHERE tenant = {tenantId} AND sender IS NOT NULL";
+                SqlText page = Db.Rows($"{parents} LIMIT {PageSize} {Db.Lock}");
+                SqlText update = $"UPDATE iridium_tombstone SET sender = NULL WHERE {page}";
+                await database.ChangeAllAsync(tenant, update).ConfigureAwait(false);
                 return tenantId;
+            }
             await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
         }
         throw new ProgramRejectedException(
@@ -157,8 +164,6 @@ internal sealed class ImportTable(SqlDatabase database)
             VALUES ({locked}, {id}, 'tenant', 'staging', {Db.Now})
             """
         );
-        // The archive can bring a deleted parent back with its children, and those are not its tombstone's.
-        transaction.Add($"UPDATE iridium_tombstone SET sender = NULL WHERE tenant = {locked}");
         // Publishers then drop the subscribers that they have cached, and find the pause.
         Revisions.Advance(transaction, tenant);
         return locked;

@@ -146,13 +146,13 @@ internal sealed class BatchTable(SqlDatabase database)
 
     /// <summary>Removes what the batches of a deployment that is being deleted say about its programs.</summary>
     /// <remarks><see cref="PurgeAsync"/> removes their outcomes.</remarks>
-    public static void Erase(SqlTransaction transaction, string tenant, string deployment) =>
-        transaction.Add(
+    public static RowChange Erasure(string tenant, string deployment) =>
+        new(
+            "iridium_job",
+            SqlText.Empty,
+            $"{JobTable.IsOwnedBy(tenant)} AND deployment = {deployment} AND {JobTable.IsBatch} AND NOT is_erased",
             $"""
-            UPDATE iridium_job SET is_erased = TRUE, idempotency_key = NULL, goal = '', filter_text = NULL,
-                function = NULL,
-                definition = NULL
-            WHERE {JobTable.IsOwnedBy(tenant)} AND deployment = {deployment} AND {JobTable.IsBatch}
+            is_erased = TRUE, idempotency_key = NULL, goal = '', filter_text = NULL, function = NULL, definition = NULL
             """
         );
 

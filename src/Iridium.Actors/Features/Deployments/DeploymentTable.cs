@@ -158,73 +158,79 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
     /// Returns the versions that programs which have not ended are on, in ascending order, without counting the
     /// programs.
     /// </summary>
-    public Task<IReadOnlyList<int>> ListUsedVersionsAsync(string tenant, string name) =>
-        database.QueryAsync<int>(
-            tenant,
-            $"SELECT DISTINCT o.version {Origins(tenant, name)} AND {IsUsed} ORDER BY o.version"
-        );
+    public async Task<IReadOnlyList<int>> ListUsedVersionsAsync(string tenant, string name) =>
+        [
+            .. (await ListUsageAsync(tenant, name, $"0 AS instances, 0 AS rejected").ConfigureAwait(false)).Select(
+                one => one.Version
+            ),
+        ];
 
     /// <summary>Reads those of all tenants that are not being deleted, and an index entry for each instance.</summary>
+    /// <remarks>Each page counts all instances, so pages are large.</remarks>
     public Task<IReadOnlyList<UsedVersion>> ListAllUsedAsync() =>
-        database.QueryAsync<UsedVersion>(
+        database.QueryAllAsync<UsedVersion>(
             NodeTask.Administration,
-            $"""
-            SELECT t.name AS tenant, u.deployment, u.version AS number, u.template, u.old_calls,
-                CAST(SUM(u.instances) AS BIGINT) AS instances
-            FROM (
-                SELECT o.tenant, o.deployment, o.version, o.template, COUNT(*) AS instances, 0 AS old_calls
-                FROM iridium_origin o CROSS JOIN iridium_program p {Db.Index("iridium_program_origin")}
-                WHERE p.origin = o.id AND {StoredStatus.IsAlive("p")} AND o.deleted_by IS NULL
-                GROUP BY o.tenant, o.id
-                UNION ALL
-                SELECT o.tenant, o.deployment, o.version, o.template, p.instances, 0
-                FROM (SELECT s.short_origin, COUNT(*) AS instances {ShortRunTable.Visible} GROUP BY s.short_origin) p
-                JOIN iridium_origin o ON o.id = p.short_origin
-                UNION ALL
-                SELECT o.tenant, o.deployment, o.version, o.template, p.instances, p.old_calls
-                FROM (SELECT origin, old_calls, COUNT(*) AS instances
-                    FROM iridium_program p {Db.Index("iridium_program_origin")}
-                    WHERE old_calls <> 0 AND {StoredStatus.IsAlive("p")} GROUP BY origin, old_calls) p
-                JOIN iridium_origin o ON o.id = p.origin WHERE o.deleted_by IS NULL
-                UNION ALL
-                SELECT d.tenant, d.name, d.version, d.template, 0, 0
-                FROM iridium_deployment d WHERE {OriginTable.IsLatest}
-            ) u JOIN iridium_tenant t ON t.id = u.tenant
-            WHERE t.deleted_by IS NULL AND NOT t.is_importing
-            GROUP BY t.name, u.deployment, u.version, u.template, u.old_calls
-            """
+            last =>
+                $"""
+                    SELECT t.name AS tenant, u.deployment, u.version AS number, u.template, u.old_calls,
+                        CAST(SUM(u.instances) AS BIGINT) AS instances
+                    FROM (
+                        SELECT o.tenant, o.deployment, o.version, o.template, COUNT(*) AS instances, 0 AS old_calls
+                        FROM iridium_origin o CROSS JOIN iridium_program p {Db.Index("iridium_program_origin")}
+                        WHERE p.origin = o.id AND {StoredStatus.IsAlive("p")} AND o.deleted_by IS NULL
+                        GROUP BY o.tenant, o.id
+                        UNION ALL
+                        SELECT o.tenant, o.deployment, o.version, o.template, p.instances, 0
+                        FROM (SELECT s.short_origin, COUNT(*) AS instances {ShortRunTable.Visible} GROUP BY 1) p
+                        JOIN iridium_origin o ON o.id = p.short_origin
+                        UNION ALL
+                        SELECT o.tenant, o.deployment, o.version, o.template, p.instances, p.old_calls
+                        FROM (SELECT origin, old_calls, COUNT(*) AS instances
+                            FROM iridium_program p {Db.Index("iridium_program_origin")}
+                            WHERE old_calls <> 0 AND {StoredStatus.IsAlive("p")} GROUP BY origin, old_calls) p
+                        JOIN iridium_origin o ON o.id = p.origin WHERE o.deleted_by IS NULL
+                        UNION ALL
+                        SELECT d.tenant, d.name, d.version, d.template, 0, 0
+                        FROM iridium_deployment d WHERE {OriginTable.IsLatest}
+                    ) u JOIN iridium_tenant t ON t.id = u.tenant
+                    WHERE t.deleted_by IS NULL AND NOT t.is_importing
+                        AND (t.name, u.deployment, u.version, u.template, u.old_calls) > ({last?.Tenant ?? ""},
+                            {last?.Deployment ?? ""}, {last?.Number ?? 0}, {last?.Template.Hex ?? ""}, {last?.OldCalls
+                        ?? 0})
+                    GROUP BY 1, 2, 3, 4, 5 ORDER BY 1, 2, 3, 4, 5
+                    """,
+            rows: 4 * TransactionSize.PageRows
         );
 
     /// <summary>Counts the programs that have not ended, by version. It reads an index entry for each.</summary>
     /// <param name="rejectedVersion">The version whose rejections are counted.</param>
     public Task<IReadOnlyList<VersionUsage>> CountInstancesAsync(string tenant, string name, int rejectedVersion) =>
-        database.QueryAsync<VersionUsage>(
+        ListUsageAsync(
             tenant,
+            name,
             $"""
-            SELECT version, CAST(SUM(instances) AS BIGINT) AS instances, CAST(SUM(rejected) AS BIGINT) AS rejected
-            FROM (
-                SELECT o.version, (SELECT COUNT(*) {NotEnded}) + (SELECT COUNT(*) {ShortRuns}) AS instances,
-                    (SELECT COUNT(*) FROM iridium_program p {Db.Index("iridium_program_rejection")}
-                        WHERE p.origin = o.id AND p.rejection IS NOT NULL AND p.held_version = {rejectedVersion}
-                        AND {StoredStatus.IsAlive("p")}) AS rejected
-                {Origins(tenant, name)} AND {IsUsed}) origins
-            GROUP BY version ORDER BY version
+            (SELECT COUNT(*) {NotEnded}) + (SELECT COUNT(*) {ShortRuns}) AS instances,
+            (SELECT COUNT(*) FROM iridium_program p {Db.Index("iridium_program_rejection")}
+                WHERE p.origin = o.id AND p.rejection IS NOT NULL AND p.held_version = {rejectedVersion}
+                AND {StoredStatus.IsAlive("p")}) AS rejected
             """
         );
 
+    private Task<IReadOnlyList<VersionUsage>> ListUsageAsync(string tenant, string name, SqlText counts) =>
+        database.QueryAllAsync<VersionUsage>(tenant, last => $"""
+                SELECT version, CAST(SUM(instances) AS BIGINT) AS instances, CAST(SUM(rejected) AS BIGINT) AS rejected
+                FROM (SELECT o.version, {counts} {Origins(tenant, name)} AND o.version > {last?.Version ?? -1}
+                    AND {IsUsed}) origins GROUP BY version ORDER BY version
+                """);
+
     /// <summary>Deletes all versions. The caller holds the tenant's lock, and advances the revision.</summary>
     /// <remarks>If there can be many, <see cref="VersionPruning.TrimAsync"/> must come first.</remarks>
-    public static SqlStatement Delete(SqlTransaction transaction, long tenant, string name)
+    public static void Delete(SqlTransaction transaction, long tenant, string name)
     {
-        SqlStatement deletion = BlobTable.DeleteReferences(
-            transaction,
-            "iridium_deployment",
-            $"tenant = {tenant} AND name = {name}"
-        );
-        OriginTable.DeleteUnused(transaction, tenant, name);
+        BlobTable.DeleteReferences(transaction, "iridium_deployment", $"tenant = {tenant} AND name = {name}");
+        OriginTable.DeleteUnused(transaction, $"tenant = {tenant} AND deployment = {name}");
         DeploymentStates.Delete(transaction, tenant, name);
         BlobTable.ReleaseOwner(transaction, tenant, BlobOwnerKind.Deployment, name);
-        return deletion;
     }
 
     /// <summary>Deletes the deployments that have a tenant's first versions, and returns whether it had any.</summary>

@@ -146,7 +146,10 @@ internal sealed class VersionPruning(SqlDatabase database, DateTimeOffset now, T
         }
         BlobTable.ShortenHolds(transaction, version.Tenant, version.Name, version.Version, now);
         BlobTable.DeleteReferences(transaction, "iridium_deployment", isVersion);
-        OriginTable.DeleteUnused(transaction, version.Tenant, version.Name);
+        OriginTable.DeleteUnused(
+            transaction,
+            $"tenant = {version.Tenant} AND deployment = {version.Name} AND version = {version.Version}"
+        );
         return true;
     }
 }

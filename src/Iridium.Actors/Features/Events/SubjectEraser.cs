@@ -15,6 +15,9 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
 {
     private const int PageSize = 256;
 
+    /// <summary>Each name takes a row in the log of deletions.</summary>
+    private const int MaxTargets = 512;
+
     private const string Reason = "Its subject was erased.";
 
     private static readonly Closure Erasure = new(ForcedEnd.DeletionWithChildren, Reason);
@@ -27,7 +30,8 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
     private RunPage? _reached,
         _passed;
 
-    private HashSet<string>? _targets;
+    /// <summary>The names that are left to erase. A transaction takes the first, and those of its runs.</summary>
+    private string[]? _targets;
 
     private sealed record Code(string Name, long Version, string Handlers);
 
@@ -44,7 +48,8 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
     public async Task<(int Events, bool HasMore)> ErasePageAsync()
     {
         _targets ??= await ListTargetsAsync().ConfigureAwait(false);
-        (int, bool) erased = await database.DeleteAsync(tenant, ErasePageAsync).ConfigureAwait(false);
+        (int Events, bool HasMore) erased = await database.DeleteAsync(tenant, ErasePageAsync).ConfigureAwait(false);
+        erased.HasMore = erased.HasMore || TryPassTargets();
         _passed = _reached;
         if (_passed is not { Start: > 0, End: null, Events: [long wide] })
             return erased;
@@ -63,8 +68,15 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
     public async Task<bool> AwaitCreationsAsync()
     {
         _targets = await ListTargetsAsync().ConfigureAwait(false);
-        return await database.DeleteAsync(tenant, AwaitCreationsAsync).ConfigureAwait(false);
+        while (!await database.DeleteAsync(tenant, AwaitCreationsAsync).ConfigureAwait(false))
+        {
+            if (!TryPassTargets())
+                return false;
+        }
+        return true;
     }
+
+    private bool TryPassTargets() => (_targets = [.. _targets!.Skip(MaxTargets)]).Length > 0;
 
     private async ValueTask<bool> AwaitCreationsAsync(SqlTransaction transaction)
     {
@@ -239,13 +251,14 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
     /// A subject's instance outlives its events. In a deployment without handlers for subjects, the same key can mean
     /// something else, such as order 7 instead of ticket 7.
     /// </remarks>
-    private ValueTask<HashSet<string>> ListTargetsAsync()
+    private ValueTask<string[]> ListTargetsAsync()
     {
         return Paging
             .ReadAllAsync<Code>(pageSize: 1, ReadAfter, default)
             .Where(version => Handler.Parse(version.Handlers).Any(handler => handler.Kind != HandlerKind.Own))
             .Select(version => $"{version.Name}/{subject}")
-            .ToHashSetAsync();
+            .Distinct()
+            .ToArrayAsync();
 
         Task<IReadOnlyList<Code>> ReadAfter(Code? last)
         {
@@ -261,7 +274,7 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
     private async ValueTask<Found> FindInstancesAsync(SqlTransaction transaction, RunPage runs)
     {
         List<string> ofRuns = await transaction.QueryAsync<string>($"SELECT DISTINCT program {runs.From}");
-        string[] names = [.. ofRuns.Union(_targets!)];
+        string[] names = [.. ofRuns.Union(_targets!.Take(MaxTargets))];
         SqlQuery<long>[] instances = Array.ConvertAll(names, name =>
             transaction.Add<long>(
                 $"SELECT instance FROM iridium_program p {Db.ByName} WHERE p.tenant = {_tenant} AND name = {name}"

@@ -52,29 +52,23 @@ internal sealed class FailureTable(SqlDatabase database)
     {
         SqlText ofDeployment = SqlText.If(query.Deployment is [_, ..], $"AND f.deployment = {query.Deployment}");
         SqlText condition = $"f.last_at >= {query.Since ?? DateTimeOffset.UnixEpoch} {ofDeployment}";
-        return database.ReadAsync(tenant, transaction => ReadAsync(transaction, tenant, query.Since, condition));
+        return ReadAsync(tenant, query.Since, condition);
     }
 
-    public Task<FailureGroup?> FindAsync(string tenant, string id, DateTimeOffset? since) =>
-        database.ReadAsync(tenant, async transaction =>
-        {
-            if (await ReadAsync(transaction, tenant, since, $"f.id = {id}") is not [var group])
-                return null;
-            List<FailureCount> counts = await transaction.QueryAsync(
-                $"""
-                SELECT ends_at, minutes, CAST(SUM(times) AS BIGINT) AS times FROM iridium_failure_count
-                WHERE tenant = {TenantTable.IdOf(tenant)} AND failure = {group.Number} AND ends_at > {since
-                    ?? DateTimeOffset.UnixEpoch}
-                GROUP BY ends_at, minutes ORDER BY ends_at
-                """,
-                row => new FailureCount(
-                    row.Time("ends_at").AddMinutes(-row.Int("minutes")),
-                    row.Time("ends_at"),
-                    row.Long("times")
-                )
-            );
-            return (FailureGroup?)(group with { Counts = [.. counts] });
-        });
+    public async Task<FailureGroup?> FindAsync(string tenant, string id, DateTimeOffset? since)
+    {
+        if (await ReadAsync(tenant, since, $"f.id = {id}").ConfigureAwait(false) is not [var group])
+            return null;
+        SqlText counts = $"""
+            SELECT ends_at, minutes, CAST(SUM(times) AS BIGINT) AS times FROM iridium_failure_count
+            WHERE tenant = {TenantTable.IdOf(tenant)} AND failure = {group.Number}
+                AND ends_at > {since ?? DateTimeOffset.UnixEpoch} GROUP BY ends_at, minutes ORDER BY ends_at
+            """;
+        return group with { Counts = [.. await database.QueryAsync(tenant, counts, Read).ConfigureAwait(false)] };
+
+        static FailureCount Read(SqlRow row) =>
+            new(row.Time("ends_at").AddMinutes(-row.Int("minutes")), row.Time("ends_at"), row.Long("times"));
+    }
 
     /// <summary>
     /// Removes the names and messages of programs that are being deleted. Their failures still count.
@@ -207,26 +201,24 @@ internal sealed class FailureTable(SqlDatabase database)
         );
 
     /// <param name="condition">A condition on the group <c>f</c>.</param>
-    private static async ValueTask<List<FailureGroup>> ReadAsync(
-        SqlTransaction transaction,
-        string tenant,
-        DateTimeOffset? since,
-        SqlText condition
-    )
+    private async Task<List<FailureGroup>> ReadAsync(string tenant, DateTimeOffset? since, SqlText condition)
     {
-        // One statement reads the groups and their counts, so that they are of the same moment.
-        List<FailureGroup> versions = await transaction.QueryAsync(
-            $"""
-            SELECT f.place, f.id, f.deployment, f.type, f.number, f.first_at, f.last_at, f.program, f.message,
-                c.version, CAST(COALESCE(SUM(c.times), 0) AS BIGINT) AS times, {HealthSweep.HasOpenFailure} AS is_open
-            FROM iridium_failure f LEFT JOIN iridium_failure_count c ON c.tenant = f.tenant AND c.failure = f.number
-                AND c.ends_at > {since ?? DateTimeOffset.UnixEpoch}
-            WHERE f.tenant = {TenantTable.IdOf(tenant)} AND NOT f.is_deleted AND {condition}
-            GROUP BY f.tenant, f.number, c.version ORDER BY f.number, c.version
-            """,
-            ReadVersion
-        );
+        var versions = await database.QueryAllAsync<FailureGroup>(tenant, After, ReadVersion).ConfigureAwait(false);
         return [.. versions.GroupBy(version => version.Number).Select(Merge)];
+
+        // One statement reads the groups and their counts, so that they are of the same moment.
+        SqlText After(FailureGroup? last) =>
+            $"""
+                SELECT f.place, f.id, f.deployment, f.type, f.number, f.first_at, f.last_at, f.program, f.message,
+                    c.version, CAST(COALESCE(SUM(c.times), 0) AS BIGINT) AS times,
+                    {HealthSweep.HasOpenFailure} AS is_open
+                FROM iridium_failure f LEFT JOIN iridium_failure_count c ON c.tenant = f.tenant AND c.failure = f.number
+                    AND c.ends_at > {since ?? DateTimeOffset.UnixEpoch}
+                WHERE f.tenant = {TenantTable.IdOf(tenant)} AND NOT f.is_deleted AND {condition}
+                    AND (+f.number, COALESCE(c.version, 0))
+                        > ({last?.Number ?? 0}, {last?.Versions.FirstOrDefault() ?? 0})
+                GROUP BY f.tenant, f.number, c.version ORDER BY f.number, c.version
+                """;
 
         static FailureGroup Merge(IEnumerable<FailureGroup> same) =>
             same.First() with

@@ -106,20 +106,20 @@ internal sealed class PauseTable(SqlDatabase database)
         });
 
     /// <summary>Returns the statement that keeps the time until now from counting toward a stall.</summary>
-    /// <param name="deployment">Null for all of the tenant.</param>
-    public static SqlText RestartWaits(SqlText tenant, string? deployment, DateTimeOffset now) =>
+    public static SqlText RestartWaits(SqlText tenant, string deployment, DateTimeOffset now) =>
         $"""
-            UPDATE iridium_deployment AS d SET waits_since = {now} WHERE {OriginTable.IsLatest}
-                AND tenant = {tenant} {SqlText.If(deployment is not null, $"AND name = {deployment}")}
+            UPDATE iridium_deployment AS d SET waits_since = {now}
+            WHERE tenant = {tenant} AND name = {deployment} AND {OriginTable.IsLatest}
             """;
 
     /// <summary>Precedes the end of a tenant's pause, so that no sweep sees one without the other.</summary>
-    public Task RestartWaitsAsync(string tenant, DateTimeOffset now) =>
-        database.ExecuteAsync(
-            tenant,
-            "resume",
-            $"{RestartWaits(TenantTable.RowOf(tenant), null, now)} AND {HasAny(TenantTable.RowOf(tenant))}"
-        );
+    public Task RestartWaitsAsync(string tenant, DateTimeOffset now)
+    {
+        SqlText id = TenantTable.RowOf(tenant);
+        SqlText earlier = $"{OriginTable.Latest(id)} AND COALESCE(waits_since < {now}, TRUE) AND {HasAny(id)}";
+        SqlText page = Db.Rows($"{earlier} LIMIT {ParkPage} {Db.Lock}");
+        return database.ChangeAllAsync(tenant, $"UPDATE iridium_deployment SET waits_since = {now} WHERE {page}");
+    }
 
     /// <summary>Ends a tenant's publications, creations and placements. Its programs must be fenced next.</summary>
     /// <returns>The id of its move, which can be an earlier one; null if there is no such tenant.</returns>

@@ -56,12 +56,15 @@ internal sealed class RateLimitTable(SqlDatabase database)
         );
 
     public Task<IReadOnlyList<StoredRateLimit>> ListAsync() =>
-        database.QueryAsync(
+        database.QueryAllAsync<StoredRateLimit>(
             NodeTask.Settings,
-            $"""
-            SELECT l.name, t.name AS tenant, l.definition
-            FROM iridium_rate_limit l LEFT JOIN iridium_tenant t ON t.id = l.tenant WHERE t.deleted_by IS NULL
-            """,
+            last =>
+                $"""
+                    SELECT l.name, t.name AS tenant, l.definition
+                    FROM iridium_rate_limit l LEFT JOIN iridium_tenant t ON t.id = l.tenant WHERE t.deleted_by IS NULL
+                        AND (l.name, COALESCE(t.name, '')) > ({last?.Name ?? ""}, {last?.Tenant
+                        ?? ""}) ORDER BY 1, 2 NULLS FIRST
+                    """,
             row => new StoredRateLimit(
                 row.Text("name"),
                 row.TextOrNull("tenant"),

@@ -46,11 +46,16 @@ internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
     /// <summary>Brings the schedules of all deployments back to a clock that has been set back.</summary>
     public async Task AlignAllAsync(DateTimeOffset now)
     {
-        SqlText all = $"SELECT tenant, name FROM iridium_deployment WHERE occurs_at > {now}";
+        SqlText After(ScheduledDeployment? last) =>
+            $"""
+                SELECT tenant AS tenant_id, '' AS tenant, name, occurs_at FROM iridium_deployment
+                WHERE occurs_at > {now} AND (tenant, name) > ({last?.TenantId ?? 0}, {last?.Name ?? ""})
+                ORDER BY 1, name
+                """;
         var ahead = await database
-            .QueryAsync(NodeTask.Housekeeping, all, row => (row.Long("tenant"), row.Text("name")))
+            .QueryAllAsync<ScheduledDeployment>(NodeTask.Housekeeping, After)
             .ConfigureAwait(false);
-        foreach ((long tenant, string name) in ahead)
+        foreach ((long tenant, _, string name, _) in ahead)
             await database
                 .WriteAsync(NodeTask.Housekeeping, "sweep", async transaction =>
                 {

@@ -17,8 +17,8 @@ internal sealed class SecretTable(SqlDatabase database)
     /// <summary>Each response of a host is searched for all of its secrets.</summary>
     private const int MaxSecretsOfHost = 100;
 
-    /// <summary>Bounds the secrets that a key rotation encrypts again and writes at once.</summary>
-    private const int PageSize = 200;
+    /// <summary>The secrets that one transaction reads or rotates. Each can take tens of kilobytes.</summary>
+    public const int PageSize = 128;
 
     /// <summary>Matches a host, whose name is in lower case, on any port.</summary>
     private static SqlText IsOfHost(string host) =>
@@ -46,9 +46,6 @@ internal sealed class SecretTable(SqlDatabase database)
                     + "is unchanged. Delete them first with `iridium secrets delete`."
             );
     }
-
-    public static void DeleteAll(SqlTransaction transaction, long tenant) =>
-        transaction.Add($"DELETE FROM iridium_secret WHERE tenant = {tenant}");
 
     public static SqlText Insert(long tenant, StoredSecret secret) =>
         $"""
@@ -117,28 +114,19 @@ internal sealed class SecretTable(SqlDatabase database)
 
     /// <param name="host">A name in lower case, without a port.</param>
     public Task<IReadOnlyList<StoredSecret>> ListOfHostAsync(string tenant, string host) =>
-        database.QueryAsync(tenant, $"{Select} WHERE t.name = {tenant} AND {IsOfHost(host)}", Read);
+        ListEncryptedAsync(tenant, $"AND {IsOfHost(host)}");
 
-    public Task<IReadOnlyList<StoredSecret>> ListEncryptedAsync(string tenant) =>
-        database.QueryAsync(tenant, $"{Select} WHERE t.name = {tenant} ORDER BY s.name", Read);
-
-    public Task<IReadOnlyList<SecretDescription>> ListAsync(string tenant) =>
-        database.QueryAsync(
+    public Task<IReadOnlyList<StoredSecret>> ListEncryptedAsync(string tenant, SqlText? only = null) =>
+        database.QueryAllAsync<StoredSecret>(
             tenant,
-            $"""
-            SELECT name, host, placement, updated_at FROM iridium_secret WHERE tenant = {TenantTable.RowOf(
-                tenant
-            )} ORDER BY name
-            """,
-            row =>
-                new StoredSecret(
-                    tenant,
-                    row.Text("name"),
-                    row.Text("host"),
-                    row.Text("placement"),
-                    row.Time("updated_at")
-                ).Describe()
+            last =>
+                $"{Select} WHERE t.name = {tenant} {only ?? SqlText.Empty} AND s.name > {last?.Name ?? ""} ORDER BY 2",
+            Read,
+            PageSize
         );
+
+    public async Task<IReadOnlyList<SecretDescription>> ListAsync(string tenant) =>
+        [.. (await ListEncryptedAsync(tenant).ConfigureAwait(false)).Select(secret => secret.Describe())];
 
     public async Task<bool> DeleteAsync(string tenant, string name)
     {

@@ -33,9 +33,9 @@ internal sealed class TokenTable(SqlDatabase database)
     }
 
     public Task<IReadOnlyList<TokenRecord>> ListUnrevokedAsync(string tenant) =>
-        database.QueryAsync(
+        database.QueryAllAsync<TokenRecord>(
             tenant,
-            $"SELECT {Columns} FROM iridium_token WHERE tenant = {tenant} AND state = 'active'",
+            last => $"SELECT {Columns} {Revocation(tenant).From} AND id > {last?.Token.Id ?? ""} ORDER BY id",
             Read
         );
 
@@ -56,10 +56,8 @@ internal sealed class TokenTable(SqlDatabase database)
             $"UPDATE iridium_token SET state = 'revoked' WHERE id = {id}"
         );
 
-    public static void RevokeTenant(SqlTransaction transaction, string tenant) =>
-        transaction.Add(
-            $"UPDATE iridium_token SET state = 'tenant_deleted' WHERE tenant = {tenant} AND state = 'active'"
-        );
+    public static RowChange Revocation(string tenant) =>
+        new("iridium_token", SqlText.Empty, $"tenant = {tenant} AND state = 'active'", $"state = 'tenant_deleted'");
 
     private static TokenRecord Read(SqlRow row) =>
         new(

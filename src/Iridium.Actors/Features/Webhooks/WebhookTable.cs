@@ -5,6 +5,8 @@ using Iridium.Actors.Features.Secrets;
 
 namespace Iridium.Actors.Features.Webhooks;
 
+internal sealed record StoredWebhook(StoredSecret Webhook, WebhookActivity Activity);
+
 /// <summary>Tenants' webhooks.</summary>
 /// <remarks>
 /// Their signing keys are encrypted and rotated as a <see cref="StoredSecret"/>, which binds them to the webhook's path
@@ -15,7 +17,7 @@ internal sealed class WebhookTable(SqlDatabase database)
     /// <summary>About what a row takes.</summary>
     private const int RowBytes = 1000;
 
-    /// <summary>Bounds the rows that are read whenever a tenant sets a webhook.</summary>
+    /// <summary>Bounds the rows that one tenant adds to a list of webhooks and to a key rotation.</summary>
     private const int MaxWebhooks = 100;
 
     /// <summary>Selects webhooks <c>s</c> for <see cref="SecretTable.Read"/>.</summary>
@@ -24,9 +26,6 @@ internal sealed class WebhookTable(SqlDatabase database)
             s.activity
         FROM iridium_webhook s JOIN iridium_tenant t ON t.id = s.tenant
         """;
-
-    public static void DeleteAll(SqlTransaction transaction, long tenant) =>
-        transaction.Add($"DELETE FROM iridium_webhook WHERE tenant = {tenant}");
 
     /// <param name="make">Returns the row, given the path that it has had; null if it is new.</param>
     public async Task<StoredSecret> SetAsync(
@@ -49,13 +48,12 @@ internal sealed class WebhookTable(SqlDatabase database)
         database.WriteAsync(tenant, "webhook", async transaction =>
         {
             long id = await TenantTable.CreateAndLockAsync(transaction, tenant).ConfigureAwait(false);
-            List<(string Name, string Path)> known = await transaction
-                .QueryAsync($"SELECT name, path FROM iridium_webhook WHERE tenant = {id}", row =>
-                    (row.Text("name"), row.Text("path"))
-                )
+            SqlText own = $"FROM iridium_webhook WHERE tenant = {id}";
+            SqlQuery<long> count = transaction.Add<long>($"SELECT COUNT(*) {own}");
+            string? path = await transaction
+                .FindAsync<string>($"SELECT path {own} AND name = {name}")
                 .ConfigureAwait(false);
-            string? path = known.Find(one => one.Name == name).Path;
-            if (path is null && known.Count >= MaxWebhooks)
+            if (path is null && count.Rows[0] >= MaxWebhooks)
                 throw new QuotaExceededException(
                     nameof(MaxWebhooks),
                     $"Tenant {tenant} has {MaxWebhooks} webhooks, which is the limit. Delete one first."
@@ -69,9 +67,12 @@ internal sealed class WebhookTable(SqlDatabase database)
     public Task<StoredSecret?> FindAsync(string path) =>
         database.FindAsync(NodeTask.Authentication, $"{Select} WHERE s.path = {path}", SecretTable.Read);
 
-    public Task<IReadOnlyList<(StoredSecret Webhook, WebhookActivity Activity)>> ListAsync(string tenant) =>
-        database.QueryAsync(tenant, $"{Select} WHERE t.name = {tenant} ORDER BY s.name", row =>
-            (SecretTable.Read(row), ActivityOf(row))
+    public Task<IReadOnlyList<StoredWebhook>> ListAsync(string tenant) =>
+        database.QueryAllAsync<StoredWebhook>(
+            tenant,
+            last => $"{Select} WHERE t.name = {tenant} AND s.name > {last?.Webhook.Name ?? ""} ORDER BY s.name",
+            row => new(SecretTable.Read(row), ActivityOf(row)),
+            SecretTable.PageSize
         );
 
     public Task<bool> DeleteAsync(string tenant, string name) => database.DeleteAsync(tenant, async transaction =>

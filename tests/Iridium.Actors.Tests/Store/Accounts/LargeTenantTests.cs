@@ -25,16 +25,31 @@ public sealed class LargeTenantTests : StoreTest
         Insert("origin", "deployment, version, template, image, kind", "name, i + 1, template, image, 'service'");
         Insert("blob_hold", "kind, holder, id, hash, held_since", $"'deployment', name, i, image, {At}");
 
-        JobRecord? job = await (
-            scope == "tenant"
-                ? Store.DeletionJobs.DeleteTenantAsync(Tenant, null, Now)
-                : Store.DeletionJobs.DeleteDeploymentAsync(Tenant, "app", null, Now)
-        );
+        JobRecord? job = await StartDeletionAsync(scope);
 
         Assert.Null(await Store.Deployments.FindAsync(Tenant, "app"));
         Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Append(oldest, 2)));
         await RunAsync(job!);
         AssertEmpty("deployment", "origin", "program", "blob_hold", "blob");
+    }
+
+    [Fact, Trait("Category", "Long")]
+    public async Task A_tenant_with_many_paused_deployments_can_be_read_resumed_and_deleted()
+    {
+        await DeployAsync("app");
+        Insert("deployment", "name, version, template, image, deployed_at", $"'d' || i, 1, 't' || i, image, {At}");
+        Insert("pause", "id, scope, deployment, reason", "i, 'deployment', 'd' || i, 'operator'");
+        Insert("usage", "deployment, slot, programs, calls, fuel", "'d' || i, 0, 0, 1, 0");
+        await Store.Tenants.UpdateAsync(Tenant, new TenantChange { IsSuspended = true });
+
+        Assert.Equal(Many, (await TenantView.ReadAsync(Store.Database, Tenant, current: null)).States.Count);
+        Assert.Equal(Many, (await Store.Tenants.ListUsageAsync(Tenant)).Sum(row => row.Calls));
+        Assert.InRange((await Store.Database.Storage[Tenant].CountAsync()).Code, 800L * Many, 900L * Many);
+        await Store.Pauses.RestartWaitsAsync(Tenant, Now);
+        Assert.Equal(0, Database.Count("iridium_deployment WHERE waits_since IS NULL"));
+
+        await RunAsync((await Store.DeletionJobs.DeleteTenantAsync(Tenant, null, Now))!);
+        AssertEmpty("deployment", "pause", "usage");
     }
 
     [Fact]
@@ -126,16 +141,187 @@ public sealed class LargeTenantTests : StoreTest
         Assert.Equal(isPublished ? 1 : 0, Database.Count("iridium_program WHERE status = 'failing'"));
     }
 
-    private void AddVersions() =>
-        Insert("deployment", "name, version, template, image, deployed_at", $"name, i + 1, template, image, {At}");
+    [Theory, Trait("Category", "Long")]
+    [InlineData("deployment")]
+    [InlineData("tenant")]
+    public async Task Many_versions_with_programs_can_be_counted_listed_and_deleted(string scope)
+    {
+        ProgramRecord oldest = await CreateAsync("app/a", of: await DeployAsync("app"));
+        AddUsedVersions(Many);
+
+        Assert.Equal(Many + 1, (await Store.Deployments.ListUsedVersionsAsync(Tenant, "app")).Count);
+        Assert.Equal(Many + 1, (await Store.Deployments.CountInstancesAsync(Tenant, "app", 0)).Count);
+        Assert.Equal(Many + 1, (await Store.Deployments.ListAllUsedAsync()).Sum(used => used.Instances));
+        var listed = await Store.Catalog.ListAsync(Tenant, new() { Deployment = "app" }, 3);
+        Assert.Equal(["app/1", "app/10", "app/100"], listed.Select(program => program.Id.Name));
+        await StartDeletionAsync(scope);
+
+        Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Append(oldest, 2)));
+        Assert.Equal(
+            (0, 1),
+            (Database.Count("iridium_origin WHERE deleted_by IS NULL"), Database.Count("iridium_job"))
+        );
+        Assert.Null(await Store.Deployments.FindAsync(Tenant, "app"));
+    }
+
+    [Fact]
+    public async Task A_list_reads_one_page_although_each_version_has_one()
+    {
+        await CreateAsync("app/a", of: await DeployAsync("app"));
+        AddUsedVersions(20);
+        AddPrograms("o.id || '-' || i", "o.id * 1000 + i", 850);
+
+        Assert.Equal(900, (await Store.Catalog.ListAsync(Tenant, new() { Deployment = "app" }, 900)).Count);
+    }
+
+    [Theory]
+    [InlineData("deployment")]
+    [InlineData("tenant")]
+    public async Task A_job_finishes_an_interrupted_deletion_and_spares_a_successor(string scope)
+    {
+        const int Count = 2100;
+        await CreateAsync("app/a", of: await DeployAsync("app"));
+        AddUsedVersions(Count);
+        int hidden = scope == "tenant" ? 2050 : 300;
+        Database.Execute(
+            TestStore.IsPostgreSql
+                ? $"""
+                CREATE FUNCTION crash() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE EXCEPTION ''crash''; END';
+                CREATE TRIGGER crash BEFORE UPDATE ON iridium_origin FOR EACH ROW WHEN (NEW.version = {hidden})
+                EXECUTE FUNCTION crash()
+                """
+                : $"""
+                CREATE TRIGGER crash BEFORE UPDATE ON iridium_origin WHEN NEW.version = {hidden}
+                BEGIN SELECT RAISE(ABORT, 'crash'); END
+                """
+        );
+        await Assert.ThrowsAnyAsync<Exception>(() => StartDeletionAsync(scope));
+        Database.Execute(TestStore.IsPostgreSql ? "DROP FUNCTION crash CASCADE" : "DROP TRIGGER crash");
+        JobRecord job = Assert.Single(await Store.Jobs.ListRunningAsync());
+
+        await Store.DeletionJobs.StepAsync(job, 1, Now);
+        ProgramRecord successor = await CreateAsync("app/b", of: await DeployAsync("app"));
+        await RunAsync(job);
+
+        await CommitAsync(Append(successor, 2));
+        Assert.Equal((1, 1), (Database.Count("iridium_program"), Database.Count("iridium_deployment")));
+    }
+
+    [Theory, Trait("Category", "Long")]
+    [InlineData("deployment")]
+    [InlineData("tenant")]
+    public async Task Many_jobs_can_be_listed_and_end_with_a_deletion(string scope)
+    {
+        const int Count = 6000;
+        await DeployAsync("app");
+        string values = $"i, 'upgrade', name, '{new string('x', 2000)}', 0, {At}";
+        Insert("job", "id, kind, deployment, goal, total, created_at", values, Count, $"'{Tenant}'");
+
+        Assert.Equal(Count, (await Store.Jobs.ListAsync(Tenant)).DistinctBy(job => job.Id).Count());
+        Assert.Equal(Count, (await Store.Jobs.ListRunningAsync()).DistinctBy(job => job.Id).Count());
+        JobRecord? deletion = await StartDeletionAsync(scope);
+
+        Assert.Equal(deletion!.Id, Assert.Single(await Store.Jobs.ListRunningAsync()).Id);
+    }
+
+    [Fact]
+    public async Task Many_credentials_can_be_read_and_are_gone_when_their_tenant_is()
+    {
+        const int Count = 900;
+        await DeployAsync("app");
+        const string Blob = "(SELECT data FROM iridium_blob LIMIT 1)";
+        string large = $"'{new string('x', 20_000)}'";
+        string token = $"'t' || i, name, 1, {At}, 'active', {Blob}";
+        Insert("token", "id, name, roles, created_at, state, secret_hash", token, tenant: $"'{Tenant}'");
+        string secret = $"'s' || i, 'host', {large}, {At}, 1, {Blob}";
+        Insert("secret", "name, host, placement, updated_at, key_id, ciphertext", secret, Count);
+        Insert("webhook", "name, path, scheme, updated_at", $"'w' || i, '/' || i, {large}, {At}", Count);
+        Insert("rate_limit", "name, definition", "'r' || i, '{}'");
+
+        TenantSettings settings = await TenantSettings.ReadAsync(Store, (await Store.Tenants.FindAsync(Tenant))!);
+        Assert.Equal((Many, Many), (settings.Tokens.Count, settings.RateLimits.Count));
+        Assert.Equal((Count, Count), (settings.Secrets.Count, settings.Webhooks.Count));
+        Assert.Equal(Count, (await Store.Secrets.ListOfHostAsync(Tenant, "host")).Count);
+        await StartDeletionAsync("tenant");
+
+        AssertEmpty("token WHERE state = 'active'", "secret", "webhook");
+    }
+
+    [Fact]
+    public async Task A_failure_group_can_have_many_versions()
+    {
+        await DeployAsync("app");
+        Database.Execute(
+            $"""
+            INSERT INTO iridium_failure
+                (tenant, id, deployment, first_at, last_at, depth, program, type, place, message)
+            SELECT id, 'f', 'app', {At}, {At}, 0, '', @bytes, @bytes, @bytes FROM iridium_tenant
+            """,
+            ColumnCodec.Encode("app.py:1")
+        );
+        string counts = $"(SELECT number FROM iridium_failure), {At}, 1, i, 1";
+        Insert("failure_count", "failure, ends_at, minutes, version, times", counts);
+
+        Assert.Equal(Many, Assert.Single(await Store.Failures.ListAsync(Tenant, new())).Count);
+        Assert.Equal(Many, (await Store.Failures.FindAsync(Tenant, "f", since: null))!.Count);
+    }
+
+    [Fact, Trait("Category", "Long")]
+    public async Task An_erasure_reaches_the_instances_of_many_deployments()
+    {
+        await DeployAsync("app");
+        const string Columns = "name, version, template, image, deployed_at, handlers";
+        Insert("deployment", Columns, $"'d' || i, 1, template, image, {At}, 'go f Subject'");
+        var eraser = new SubjectEraser(Store.Database, Tenant, "a");
+
+        foreach (string name in (string[])["d1", "d9999"])
+        {
+            await CreateAsync($"{name}/a", of: await Store.Deployments.FindAsync(Tenant, name));
+            Assert.True(await eraser.AwaitCreationsAsync());
+            while ((await eraser.ErasePageAsync()).HasMore)
+                continue;
+            AssertEmpty("program");
+        }
+    }
+
+    private Task<JobRecord?> StartDeletionAsync(string scope) =>
+        scope == "tenant"
+            ? Store.DeletionJobs.DeleteTenantAsync(Tenant, null, Now)
+            : Store.DeletionJobs.DeleteDeploymentAsync(Tenant, "app", null, Now);
+
+    private void AddUsedVersions(int count)
+    {
+        AddVersions(count);
+        const string Columns = "deployment, version, template, image, kind";
+        Insert("origin", Columns, "name, i + 1, template, image, 'service'", count);
+        AddPrograms("(o.version - 1)", "o.version + 1000000", count: 1);
+    }
+
+    /// <summary>Inserts a program for each number <c>i</c> and each origin <c>o</c> of a later version.</summary>
+    private void AddPrograms(string key, string instance, int count) =>
+        Database.Execute(
+            $"""
+            WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < {count})
+            INSERT INTO iridium_program (tenant, name, instance, origin, created_at, epoch, status)
+            SELECT tenant, 'app/' || {key}, {instance}, o.id, {At}, 1, 'idle' FROM iridium_origin o, n WHERE version > 1
+            """
+        );
+
+    private void AddVersions(int count = Many) =>
+        Insert(
+            "deployment",
+            "name, version, template, image, deployed_at",
+            $"name, i + 1, template, image, {At}",
+            count
+        );
 
     /// <summary>Inserts a row for each number <c>i</c>. Its values can use the first version of <c>app</c>.</summary>
-    private void Insert(string table, string columns, string values, int count = Many) =>
+    private void Insert(string table, string columns, string values, int count = Many, string tenant = "tenant") =>
         Database.Execute(
             $"""
             WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < {count})
             INSERT INTO iridium_{table} (tenant, {columns})
-            SELECT tenant, {values} FROM iridium_deployment, n WHERE name = 'app' AND version = 1
+            SELECT {tenant}, {values} FROM iridium_deployment, n WHERE name = 'app' AND version = 1
             """
         );
 

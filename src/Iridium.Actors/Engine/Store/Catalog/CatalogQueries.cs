@@ -13,6 +13,9 @@ internal sealed class CatalogQueries(SqlDatabase database)
     /// <summary>Trades round trips in a scan of the catalog against the rows held in memory.</summary>
     private const int PageSize = 500;
 
+    /// <summary>Each origin adds a range for each status to a statement, of which SQLite allows 500.</summary>
+    private const int MaxOrigins = 32;
+
     private static readonly Comparer<byte[]> ByteOrder = Comparer<byte[]>.Create(
         (left, right) => left.AsSpan().SequenceCompareTo(right)
     );
@@ -75,20 +78,25 @@ internal sealed class CatalogQueries(SqlDatabase database)
         bool hasStatus = query.IsAlive || query.Status is not (null or ProgramStatus.Suspended);
         List<long>? origins = query.Deployment is null
             ? null
-            : await OriginTable.ListAsync(transaction, tenant, query.Deployment, query.Version);
+            : await transaction.QueryAsync<long>(
+                $"{OriginTable.Used(tenant, query.Deployment, query.Version)} LIMIT {MaxOrigins + 1}"
+            );
 
         // An index is in the order of names only within one origin or one status, so the first pages of those ranges
         // are merged.
-        List<SqlQuery<ProgramRecord>> pages = [];
+        List<SqlText> pages = [];
         string? narrow = new CatalogFilter(query).NarrowIndex;
         // In the order of time, the rows of a rare condition are sorted, and all others come from an index in that
         // order.
         if (query is { Order: not ProgramOrder.Name, Status: null or StoredStatus.Passivated })
             narrow ??= "created";
+        if (origins?.Count > MaxOrigins)
+            narrow ??= "name";
         if (narrow is not null)
         {
             IEnumerable<CatalogFilter> ranges =
-                narrow == "rejection" ? origins!.Select(OfOrigin)
+                origins?.Count > MaxOrigins ? [RestrictToOrigins(new CatalogFilter(query), tenant, query, narrow)]
+                : narrow == "rejection" ? origins!.Select(OfOrigin)
                 : origins is null ? [OfTenant()]
                 : [OfTenant().Where($"+p.origin IN {origins.ToArray()}")];
             foreach (CatalogFilter range in ranges)
@@ -120,26 +128,22 @@ internal sealed class CatalogQueries(SqlDatabase database)
         }
         else
             AddPage(OfTenant(), "name");
-        await transaction.FlushAsync();
-        if (pages is [var only])
-            return only.Rows;
-        IEnumerable<ProgramRecord> all = pages.SelectMany(page => page.Rows);
-        return [.. Sort(all, query.Order).Take(limit)];
+        if (pages.Count == 0)
+            return [];
+        SqlText order = new CatalogFilter(query).OrderOf(null);
+        SqlText merged = SqlText.Join(" UNION ALL ", pages.Select(SqlText (page) => $"SELECT * FROM ({page}) p"));
+        SqlText first = SqlText.If(pages.Count == 1, pages[0], $"SELECT * FROM ({merged}) p {order} LIMIT {limit}");
+        return await transaction.QueryAsync(
+            $"SELECT {CatalogTable.Columns} FROM ({first}) p JOIN iridium_origin o ON o.id = p.origin {order}",
+            row => CatalogTable.Read(row, tenant)
+        );
 
         CatalogFilter OfTenant() => new CatalogFilter(query).OfTenant(tenant).Where(CatalogTable.IsVisible);
 
         CatalogFilter OfOrigin(long origin) => new CatalogFilter(query).Where($"p.origin = {origin}");
 
-        void AddPage(CatalogFilter filter, string index)
-        {
-            SqlText rows = filter.Rows(index);
-            SqlText sql = $"""
-                SELECT {CatalogTable.Columns}
-                FROM (SELECT p.* {rows} {filter.OrderOf(index)} LIMIT {limit}) p
-                JOIN iridium_origin o ON o.id = p.origin {filter.OrderOf(null)}
-                """;
-            pages.Add(transaction.Add(sql, row => CatalogTable.Read(row, tenant)));
-        }
+        void AddPage(CatalogFilter filter, string index) =>
+            pages.Add($"SELECT p.* {filter.Rows(index)} {filter.OrderOf(index)} LIMIT {limit}");
     }
 
     /// <summary>Counts the rows that a list finds, without those that show another status.</summary>

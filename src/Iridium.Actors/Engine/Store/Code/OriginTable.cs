@@ -89,25 +89,15 @@ internal static class OriginTable
     public static void Assign(SqlTransaction transaction, OriginKey key, long instance) =>
         transaction.Add($"UPDATE iridium_program SET origin = (SELECT o.id {ByKey(key)}) WHERE instance = {instance}");
 
-    /// <summary>Returns the origins that have programs.</summary>
-    public static ValueTask<List<long>> ListAsync(
-        SqlTransaction transaction,
-        string tenant,
-        string deployment,
-        int? version
-    ) =>
-        transaction.QueryAsync<long>(
-            $"""
+    /// <summary>Returns a query for the origins that have programs.</summary>
+    public static SqlText Used(string tenant, string deployment, int? version) =>
+        $"""
             SELECT id FROM iridium_origin WHERE tenant = {TenantTable.IdOf(tenant)} AND deployment = {deployment}
                 AND version BETWEEN {version ?? 0} AND {version ?? int.MaxValue} AND {HasPrograms}
-            """
-        );
+            """;
 
     public static void DeleteUnused(SqlTransaction transaction, long[] origins) =>
         DeleteUnused(transaction, $"id IN {origins}");
-
-    public static void DeleteUnused(SqlTransaction transaction, long tenant, string deployment) =>
-        DeleteUnused(transaction, $"tenant = {tenant} AND deployment = {deployment}");
 
     private static SqlText Insert(OriginKey key) =>
         $"""

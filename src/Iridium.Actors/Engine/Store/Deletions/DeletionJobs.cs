@@ -4,10 +4,9 @@ using Iridium.Actors.Features.Batches;
 using Iridium.Actors.Features.Deployments;
 using Iridium.Actors.Features.Events;
 using Iridium.Actors.Features.Failures;
+using Iridium.Actors.Features.Pauses;
 using Iridium.Actors.Features.Runs;
-using Iridium.Actors.Features.Secrets;
 using Iridium.Actors.Features.Tokens;
-using Iridium.Actors.Features.Webhooks;
 
 namespace Iridium.Actors.Engine.Store;
 
@@ -23,9 +22,15 @@ internal sealed class DeletionJobs(SqlDatabase database)
     /// <summary>Keeps each transaction short, however large the deployment or tenant is.</summary>
     private const int PageSize = 256;
 
-    private static SqlText HideTenant(long job) => $"UPDATE iridium_tenant SET deleted_by = {job}, name = NULL";
+    /// <summary>The goal of a job whose deployment or tenant still has its name.</summary>
+    /// <remarks>
+    /// If one transaction cannot hide everything, the first adds the job, and only the last frees the name. So no
+    /// program can commit beside a successor. The request goes on until then, and after a crash the job does.
+    /// </remarks>
+    private const string Hiding = "hiding";
 
-    private static SqlText HideOrigins(long job) => $"UPDATE iridium_origin SET deleted_by = {job}, deployment = NULL";
+    private static RowChange HideOrigins(JobRecord job, SqlText condition) =>
+        new("iridium_origin", SqlText.Empty, condition, $"deleted_by = {job.Id}, deployment = NULL");
 
     private static SqlText HiddenOrigins(JobRecord job) =>
         $"SELECT id FROM iridium_origin WHERE tenant = {job.TenantId} AND deployment IS NULL AND deleted_by = {job.Id}";
@@ -51,15 +56,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
         long count = await database.FindAsync<long>(tenant, programs).ConfigureAwait(false);
         long id = database.Environment.NewAscendingId();
         JobRecord job = JobRecord.New(id, JobAction.DeleteDeployment, tenant, name, rate, count, now);
-        job = await CountEventsAsync(job).ConfigureAwait(false);
-        while (true)
-        {
-            (bool isDone, JobRecord? started) = await database
-                .DeleteAsync(tenant, transaction => HideDeploymentAsync(transaction, job, maxJobs))
-                .ConfigureAwait(false);
-            if (isDone)
-                return started;
-        }
+        return await HideAsync(await CountEventsAsync(job).ConfigureAwait(false), maxJobs).ConfigureAwait(false);
     }
 
     /// <returns>
@@ -71,16 +68,15 @@ internal sealed class DeletionJobs(SqlDatabase database)
         long id = database.Environment.NewAscendingId();
         long count = found?.Usage.Programs ?? 0;
         JobRecord job = JobRecord.New(id, JobAction.DeleteTenant, tenant, deployment: null, rate, count, now);
-        job = await CountEventsAsync(job).ConfigureAwait(false);
-        return await database
-            .DeleteAsync(NodeTask.Settings, transaction => HideTenantAsync(transaction, job))
-            .ConfigureAwait(false);
+        return await HideAsync(await CountEventsAsync(job).ConfigureAwait(false)).ConfigureAwait(false);
     }
 
     /// <summary>Does a bounded part of a job's work, and completes the job if none is left.</summary>
     /// <returns>The number of programs that it deleted.</returns>
     public async Task<int> StepAsync(JobRecord job, int maxPrograms, DateTimeOffset now)
     {
+        if (job.Goal == Hiding)
+            await HideAsync(job).ConfigureAwait(false);
         // Those who wait for the programs must not wait for the job, which has a rate and can take hours.
         if (job is { Description.Action: JobAction.DeleteDeployment, Step: 0 })
             await new Notices(database).WakeStrandedAsync(job.Description.Tenant).ConfigureAwait(false);
@@ -118,7 +114,30 @@ internal sealed class DeletionJobs(SqlDatabase database)
         return job with { Description = deletion with { CancelledEvents = waiting } };
     }
 
-    /// <returns>It is not done if it has only deleted a page of events or versions, or changed one of runs.</returns>
+    private async Task<JobRecord?> HideAsync(JobRecord job, int? maxJobs = null)
+    {
+        SqlAccount account = SqlAccount.Of(job.Owner, NodeTask.Settings);
+        while (true)
+        {
+            (bool isDone, JobRecord? started) = await database.DeleteAsync(account, HidePage).ConfigureAwait(false);
+            if (isDone)
+                return started;
+            job = started!;
+        }
+
+        async ValueTask<(bool, JobRecord?)> HidePage(SqlTransaction transaction)
+        {
+            DeletionLog.Hold(transaction, isAlone: true);
+            JobRecord? begun = await JobTable.JoinAsync(transaction, job, Hiding);
+            // Another node has finished this, and the name may belong to a successor.
+            if (job.Goal == Hiding && begun?.Id != job.Id)
+                return (true, job);
+            return job.Description.Action == JobAction.DeleteTenant
+                ? await HideTenantAsync(transaction, begun ?? job)
+                : await HideDeploymentAsync(transaction, begun ?? job, begun is null ? maxJobs : null);
+        }
+    }
+
     private static async ValueTask<(bool IsDone, JobRecord? Job)> HideDeploymentAsync(
         SqlTransaction transaction,
         JobRecord job,
@@ -126,7 +145,6 @@ internal sealed class DeletionJobs(SqlDatabase database)
     )
     {
         string name = job.Description.Deployment!;
-        DeletionLog.Hold(transaction, isAlone: true);
         if (await TenantTable.LockAsync(transaction, job.Description.Tenant) is not { } id)
             return (true, null);
         if (
@@ -137,58 +155,87 @@ internal sealed class DeletionJobs(SqlDatabase database)
         )
         {
             await JobTable.RequireRoomAsync(transaction, job, maxJobs);
-            return (false, null);
+            return (false, job);
         }
+        SqlText isOwn = $"tenant = {id} AND deployment = {name}";
+        SqlText isUsed = $"EXISTS (SELECT 1 FROM iridium_origin WHERE {isOwn} AND {OriginTable.HasPrograms})";
+        SqlText exists = $"SELECT {DeploymentNames.IsDeployed($"{id}", name)} OR {isUsed}";
+        if (job.Goal != Hiding && !await transaction.FindAsync<bool>(exists))
+            return (true, await JobTable.JoinAsync(transaction, job));
+        job = job with { TenantId = id };
+
+        // The versions of the hidden origins are trimmed next, so the last transaction has at most a page of them.
+        SqlText oldest = $"""
+            FROM iridium_origin o LEFT JOIN iridium_deployment d
+                ON d.tenant = o.tenant AND d.name = o.deployment AND d.version = o.version
+            WHERE o.tenant = {id} AND o.deployment = {name} ORDER BY o.version
+            """;
+        SqlText page = Db.Paged($"o.id", StoreTable.BytesOf("iridium_deployment", "d"), oldest, PageSize);
+        SqlText surplus = $"SELECT id FROM {page} WHERE fits AND EXISTS (SELECT 1 FROM {page} WHERE NOT fits)";
+        bool hasMore =
+            await transaction.ExecuteAsync(HideOrigins(job, $"id IN ({surplus})").All) > 0
+            || await JobTable.CancelForDeletionAsync(transaction, job)
+            || await BatchTable.Erasure(job.Description.Tenant, name).TakePageAsync(transaction);
+        await JobTable.RequireRoomAsync(transaction, job, maxJobs);
+        if (hasMore)
+            return (false, Record(transaction, job, Hiding));
 
         // This waits for the creations and upgrades in flight, so the next statement sees their origins.
-        SqlStatement versions = DeploymentTable.Delete(transaction, id, name);
-        SqlStatement origins = transaction.Add($"{HideOrigins(job.Id)} WHERE tenant = {id} AND deployment = {name}");
-        await transaction.FlushAsync();
-        if (versions.Changes + origins.Changes == 0)
-            return (true, await JobTable.JoinAsync(transaction, job));
+        DeploymentTable.Delete(transaction, id, name);
+        transaction.Add(HideOrigins(job, isOwn).All);
         FailureTable.HideDeployment(transaction, id, name);
-        await JobTable.CancelForDeletionAsync(transaction, job);
-        BatchTable.Erase(transaction, job.Description.Tenant, name);
-        await JobTable.RequireRoomAsync(transaction, job, maxJobs);
-        job = Start(transaction, job with { TenantId = id });
+        job = Record(transaction, job);
         PackedInstanceTable.BeginDeletion(transaction, job);
         return (true, job);
     }
 
-    private static async ValueTask<JobRecord?> HideTenantAsync(SqlTransaction transaction, JobRecord job)
+    private async ValueTask<(bool IsDone, JobRecord? Job)> HideTenantAsync(SqlTransaction transaction, JobRecord job)
     {
         string tenant = job.Description.Tenant;
-        DeletionLog.Hold(transaction, isAlone: true);
-
-        List<long> hidden = await transaction.QueryAsync<long>(
-            $"{HideTenant(job.Id)} WHERE name = {tenant} RETURNING id"
-        );
-        if (hidden is not [long id])
-            return await JobTable.JoinAsync(transaction, job);
+        // This waits for the creations in flight, so the next statements see their origins.
+        SqlText row = $"SELECT id FROM iridium_tenant WHERE name = {tenant} {Db.Exclusive}";
+        if (await transaction.FindAsync<long?>(row) is not { } id)
+            return (true, await JobTable.JoinAsync(transaction, job));
+        job = job with { TenantId = id };
 
         // The job takes over from the deletions of the tenant's deployments. It hides the other origins later,
         // because nothing can come to use them once the tenant has no name.
-        transaction.Add(
-            $"""
-            {HideOrigins(job.Id)} WHERE tenant = {id} AND ({OriginTable.HasPrograms}
-                OR id IN (SELECT s.short_origin {ShortRunTable.All})
+        SqlText used = $"""
+            tenant = {id} AND deleted_by IS DISTINCT FROM {job.Id}
+                AND ({OriginTable.HasPrograms} OR id IN (SELECT s.short_origin {ShortRunTable.All})
                 OR id IN (SELECT origin FROM iridium_occurrence WHERE tenant = {id}))
-            """
-        );
-        JobTable.DeleteOwned(transaction, tenant);
-        TokenTable.RevokeTenant(transaction, tenant);
+            """;
+        RowChange[] changes =
+        [
+            HideOrigins(job, used),
+            new("iridium_job", SqlText.Empty, JobTable.IsOwnedBy(tenant)),
+            TokenTable.Revocation(tenant),
+            new("iridium_secret", SqlText.Empty, $"tenant = {id}"),
+            new("iridium_webhook", SqlText.Empty, $"tenant = {id}"),
+        ];
+        foreach (RowChange change in changes)
+        {
+            if (!await change.TakePageAsync(transaction))
+                continue;
+            // It could otherwise create programs as fast as they are hidden.
+            new PauseTable(database).SetSuspended(transaction, id, isSuspended: true);
+            return (false, Record(transaction, job, Hiding));
+        }
+        transaction.Add($"UPDATE iridium_tenant SET deleted_by = {job.Id}, name = NULL WHERE id = {id}");
         FailureTable.HideTenant(transaction, id);
-        SecretTable.DeleteAll(transaction, id);
-        WebhookTable.DeleteAll(transaction, id);
-        return Start(transaction, job with { TenantId = id });
+        return (true, Record(transaction, job));
     }
 
-    private static JobRecord Start(SqlTransaction transaction, JobRecord job)
+    /// <remarks>Each page takes a new number, because its programs have accepted requests until now.</remarks>
+    private static JobRecord Record(SqlTransaction transaction, JobRecord job, string goal = "")
     {
-        JobTable.Insert(transaction, job);
+        if (job.Goal == Hiding)
+            transaction.Add($"UPDATE iridium_job SET goal = {goal} WHERE id = {job.Id}");
+        else
+            JobTable.Insert(transaction, job, goal);
         Revisions.Advance(transaction, job.Description.Tenant);
         DeletionLog.Add(transaction, job);
-        return job;
+        return job with { Goal = goal };
     }
 
     private static async ValueTask<(int, bool)> DeleteProgramsAsync(SqlTransaction transaction, JobRecord job, int max)
@@ -219,7 +266,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
         bool isTenant = job.Description.Action == JobAction.DeleteTenant;
         SqlText others = $"FROM iridium_origin WHERE tenant = {job.TenantId} AND deleted_by IS DISTINCT FROM {job.Id}";
         if (isTenant)
-            transaction.Add($"{HideOrigins(job.Id)} WHERE {Db.Rows($"{others} LIMIT {PageSize}")}");
+            transaction.Add(HideOrigins(job, Db.Rows($"{others} LIMIT {PageSize}")).All);
         List<long> origins = await transaction.QueryAsync<long>($"{HiddenOrigins(job)} LIMIT {PageSize}");
         OriginTable.DeleteUnused(transaction, [.. origins]);
         if (!isTenant)
@@ -231,7 +278,10 @@ internal sealed class DeletionJobs(SqlDatabase database)
         }
         if (await BlobTable.ReleaseSurplusAsync(transaction, job.TenantId))
             return true;
-        return await DeploymentTable.DeletePageAsync(transaction, job.TenantId) || origins.Count == PageSize;
+        return await DeploymentTable.DeletePageAsync(transaction, job.TenantId)
+            || origins.Count == PageSize
+            || await transaction.ExecuteAsync(Db.DeletePage("iridium_usage", $"tenant = {job.TenantId}", PageSize))
+                == PageSize;
     }
 
     private static async ValueTask<bool> CompleteAsync(SqlTransaction transaction, JobRecord job, DateTimeOffset now)

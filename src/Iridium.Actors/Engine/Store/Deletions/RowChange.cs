@@ -25,6 +25,11 @@ internal sealed record RowChange(string Table, SqlText Index, SqlText Condition,
             Db.Rows($"{From} AND {StoreTable.BytesOf(Table)} <= {MaxSmallBytes:literal} LIMIT {FewRows:literal}")
         );
 
+    /// <summary>Changes a page, and returns whether rows are left or the transaction has no room for more.</summary>
+    /// <remarks>A page can miss a row that another transaction is changing, so its size proves nothing.</remarks>
+    public async ValueTask<bool> TakePageAsync(SqlTransaction transaction) =>
+        await transaction.ChangePageAsync(Page) || await transaction.FindAsync<bool>($"SELECT TRUE {From} LIMIT 1");
+
     private SqlText Statement(SqlText index, SqlText rows) =>
         Assignments is null
             ? (SqlText)$"DELETE FROM {SqlText.Raw(Table)} {index} WHERE {rows}"

@@ -13,6 +13,9 @@ internal sealed class JobTable(SqlDatabase database)
     /// <summary>The ended jobs that are kept for each owner.</summary>
     public const int MaxEnded = 100;
 
+    /// <summary>A job's selection and filter can take several kilobytes.</summary>
+    private const int PageSize = 256;
+
     private static readonly SqlText IsRunning = $"status = 'running'";
 
     public static readonly SqlText IsBatch = $"kind IN {StoredName.List<JobAction>(Batch.Actions)}";
@@ -44,14 +47,21 @@ internal sealed class JobTable(SqlDatabase database)
 
     /// <summary>Reads the jobs of one <see cref="JobRecord.Owner"/>, the newest first.</summary>
     public Task<IReadOnlyList<JobRecord>> ListAsync(string? owner) =>
-        database.QueryAsync(
+        database.QueryAllAsync<JobRecord>(
             SqlAccount.Of(owner, NodeTask.Administration),
-            $"{Select} WHERE {IsOwnedBy(owner)} AND {IsKept} ORDER BY id DESC",
-            Read
+            last =>
+                $"{Select} WHERE {IsOwnedBy(owner)} AND {IsKept} AND id < {last?.Id ?? long.MaxValue} ORDER BY id DESC",
+            Read,
+            PageSize
         );
 
     public Task<IReadOnlyList<JobRecord>> ListRunningAsync() =>
-        database.QueryAsync(NodeTask.Polling, $"{Select} {WhereRunning} ORDER BY id", Read);
+        database.QueryAllAsync<JobRecord>(
+            NodeTask.Polling,
+            last => $"{Select} {WhereRunning} AND +id > {last?.Id ?? 0} ORDER BY id",
+            Read,
+            PageSize
+        );
 
     /// <summary>Adds a job, unless one with the same goal is running.</summary>
     /// <param name="goal">What distinguishes the job from others of its action and deployment.</param>
@@ -205,12 +215,14 @@ internal sealed class JobTable(SqlDatabase database)
         );
 
     /// <summary>Ends a job if it is running, and drops its owner's oldest jobs beyond <see cref="MaxEnded"/>.</summary>
+    /// <param name="ids">Jobs of the same owner to end instead. One by one, each would scan all the others.</param>
     public static SqlStatement End(
         SqlTransaction transaction,
         JobRecord job,
         JobStatus status,
         string? error,
-        DateTimeOffset now
+        DateTimeOffset now,
+        long[]? ids = null
     )
     {
         // The name of a program must not outlive the program in a job that has ended.
@@ -220,7 +232,7 @@ internal sealed class JobTable(SqlDatabase database)
                 selected = '', definition = NULL,
                 total = CASE WHEN {status} = 'completed' THEN succeeded + failed + skipped
                 ELSE total END
-            WHERE id = {job.Id} AND {IsRunning}
+            WHERE {SqlText.If(ids is null, $"id = {job.Id}", $"id IN {ids ?? []}")} AND {IsRunning}
             """
         );
         SqlText isSurplus = $"""
@@ -234,19 +246,25 @@ internal sealed class JobTable(SqlDatabase database)
     }
 
     /// <summary>Cancels the jobs of a deployment that is being deleted, so that they never reach a successor.</summary>
-    public static async ValueTask CancelForDeletionAsync(SqlTransaction transaction, JobRecord deletion)
+    /// <returns>Whether there may be more.</returns>
+    public static async ValueTask<bool> CancelForDeletionAsync(SqlTransaction transaction, JobRecord deletion)
     {
         JobDescription deleted = deletion.Description;
-        List<JobRecord> running = await transaction.QueryAsync(
-            $"{Select} WHERE {IsOwnedBy(deleted.Tenant)} AND deployment = {deleted.Deployment} AND {IsRunning}",
-            Read
+        SqlText isOwn = $"{IsOwnedBy(deleted.Tenant)} AND deployment = {deleted.Deployment}";
+        List<long> running = await transaction.QueryAsync<long>(
+            $"SELECT id FROM iridium_job WHERE {isOwn} AND {IsRunning} AND kind <> 'delete_deployment' LIMIT {PageSize}"
         );
-        foreach (JobRecord job in running.Where(job => !job.IsDeletion))
-            End(transaction, job, JobStatus.Cancelled, "The deployment was deleted.", deleted.CreatedAt);
+        if (running.Count > 0)
+            End(
+                transaction,
+                deletion,
+                JobStatus.Cancelled,
+                "The deployment was deleted.",
+                deleted.CreatedAt,
+                [.. running]
+            );
+        return running.Count == PageSize;
     }
-
-    public static void DeleteOwned(SqlTransaction transaction, string tenant) =>
-        transaction.Add($"DELETE FROM iridium_job WHERE {IsOwnedBy(tenant)}");
 
     public static JobRecord Read(SqlRow row)
     {

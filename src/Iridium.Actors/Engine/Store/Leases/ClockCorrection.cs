@@ -77,12 +77,10 @@ internal sealed class ClockCorrection(SqlDatabase database, ILogger logger)
     }
 
     /// <summary>Gives a column a value wherever it is later than a time.</summary>
-    private async Task ResetAsync(string table, string column, SqlText latest, SqlText value)
+    private Task ResetAsync(string table, string column, SqlText latest, SqlText value)
     {
         (SqlText rows, SqlText time) = (SqlText.Raw(table), SqlText.Raw(column));
         SqlText page = Db.Page(table, table, $"FROM {rows} WHERE {time} > {latest} {Db.Lock}", PageSize);
-        SqlText update = $"UPDATE {rows} SET {time} = {value} WHERE {page}";
-        while (await database.ExecuteAsync(NodeTask.Housekeeping, "sweep", update).ConfigureAwait(false) > 0)
-            continue;
+        return database.ChangeAllAsync(NodeTask.Housekeeping, $"UPDATE {rows} SET {time} = {value} WHERE {page}");
     }
 }

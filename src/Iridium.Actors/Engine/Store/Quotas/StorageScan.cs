@@ -120,13 +120,21 @@ internal sealed class StorageScan(SqlDatabase database, FairSemaphore<string> pe
     /// <summary>Measures the rows that are not part of a program.</summary>
     private async ValueTask<List<StoredPortion>> MeasureSharedAsync(SqlTransaction transaction, Periods periods)
     {
-        List<SqlQuery<StoredPortion>> sums = [Add(SumBlobs())];
+        List<SqlQuery<StoredPortion>> sums = [Add(Fold(SumBlobs()))];
         foreach (StoreTable table in StoreTable.All.Where(table => table is { IsPartOfProgram: false, PagedBy: null }))
-            sums.Add(Add(Sum(table, table.Deployment, periods, SqlText.Empty)));
+            sums.Add(Add(Fold(Sum(table, table.Deployment, periods, SqlText.Empty))));
         await transaction.FlushAsync();
         return [.. sums.SelectMany(sum => sum.Rows)];
 
         SqlQuery<StoredPortion> Add(SqlText sum) => transaction.Add(sum, row => Read(row, row.TextOrNull("cause")));
+
+        // A tenant can have any number of deployments, and only the largest is ever named.
+        static SqlText Fold(SqlText sum) =>
+            $"""
+                SELECT CASE WHEN place <= 256 THEN cause END AS cause, period, storage_kind,
+                    CAST(SUM(bytes) AS BIGINT) AS bytes, CAST(SUM(row_count) AS BIGINT) AS row_count
+                FROM (SELECT *, ROW_NUMBER() OVER (ORDER BY bytes DESC) AS place FROM ({sum}) s) s GROUP BY 1, 2, 3
+                """;
     }
 
     /// <returns>The portions, and the condition that a row is after them, if more may follow.</returns>

@@ -165,11 +165,15 @@ internal sealed class TenantTable(SqlDatabase database)
     public Task AddUsageAsync(string tenant, DeploymentUsage used, bool creates = true) =>
         _usage.RunAsync(tenant, (tenant, used, creates));
 
-    /// <summary>Returns the rows of a tenant's usage. A deployment can have several.</summary>
     public Task<IReadOnlyList<DeploymentUsage>> ListUsageAsync(string tenant) =>
-        database.QueryAsync(
+        database.QueryAllAsync<DeploymentUsage>(
             SqlAccount.For(NodeTask.Administration, tenant),
-            $"SELECT deployment, calls, fuel FROM iridium_usage WHERE tenant = {RowOf(tenant)}",
+            last =>
+                $"""
+                    SELECT deployment, CAST(SUM(calls) AS BIGINT) AS calls, CAST(SUM(fuel) AS BIGINT) AS fuel
+                    FROM iridium_usage WHERE tenant = {RowOf(tenant)}
+                        {SqlText.If(last is not null, $"AND deployment > {last?.Deployment}")} GROUP BY 1 ORDER BY 1
+                    """,
             row => new DeploymentUsage(row.Text("deployment"), row.Long("calls"), row.Long("fuel"))
         );
 

@@ -50,7 +50,11 @@ internal sealed record TenantView
             return new TenantView();
         if (rows is null)
             return current! with { Description = view.Description };
-        var states = rows.Rows.Where(row => row.Latest is null).ToDictionary(row => row.Name, row => row.State);
+        IEnumerable<Row> pauses = rows.Rows.Where(row => row.Latest is null);
+        // These are from later snapshots. A change in between has advanced the revision, so it is read again.
+        if (rows.Count == TransactionSize.PageRows)
+            pauses = await database.QueryAllAsync<Row>(tenant, PausesAfter, ToPause).ConfigureAwait(false);
+        var states = pauses.ToDictionary(pause => pause.Name, pause => pause.State);
         return view with
         {
             States = states,
@@ -58,6 +62,14 @@ internal sealed record TenantView
                 .Rows.Where(row => row.Latest is not null)
                 .ToDictionary(row => row.Name, row => row.Latest! with { State = states.GetValueOrDefault(row.Name) }),
         };
+
+        static Row ToPause(SqlRow row) => new(row.Text("deployment"), null, DeploymentStates.Read(row));
+
+        SqlText PausesAfter(Row? last) =>
+            $"""
+                SELECT deployment, {DeploymentStates.OfPause} AS deployment_state FROM iridium_pause z
+                WHERE tenant = {TenantTable.IdOf(tenant)} AND deployment > {last?.Name ?? ""} ORDER BY 1
+                """;
 
         ValueTask<(SqlQuery<TenantView>, SqlQuery<Row>?)> Read(SqlTransaction transaction)
         {
@@ -84,7 +96,7 @@ internal sealed record TenantView
             }
         );
 
-    /// <summary>Adds a query for the latest versions, and for all pauses, which apply beyond their limit too.</summary>
+    /// <summary>Adds a query for the latest versions, and for a page of pauses, also of other deployments.</summary>
     private static SqlQuery<Row> ReadDeployments(SqlTransaction transaction, string tenant) =>
         transaction.Add(
             $"""
@@ -96,6 +108,7 @@ internal sealed record TenantView
                 {OriginTable.Latest(TenantTable.IdOf(tenant))} ORDER BY name LIMIT {MaxDeployments:literal}) latest
             UNION ALL SELECT z.deployment, NULL, NULL, NULL, NULL, NULL, NULL, {DeploymentStates.OfPause}
             FROM iridium_pause z WHERE z.tenant = {TenantTable.IdOf(tenant)} AND z.scope = 'deployment'
+            ORDER BY deployment_state NULLS FIRST LIMIT {TransactionSize.PageRows:literal}
             """,
             row => new Row(row.Text("name"), ToVersion(row, tenant), DeploymentStates.Read(row))
         );
