@@ -134,8 +134,16 @@ public sealed class BatchTests : IAsyncLifetime
             """
         );
 
+        _store.Execute(
+            """
+            INSERT INTO iridium_inbox (tenant, key, kind, target, state, position, run, event)
+            SELECT tenant, name, 'event', name, 'queued', 1, 0, instance FROM iridium_program
+            """
+        );
+
         Assert.Equal("Completed 2 0 0", await RunAsync(new Batch(JobAction.Delete, Labelled("size", "large"))));
 
+        Assert.Equal(2, _store.Scalar("SELECT cancelled_events FROM iridium_job"));
         Assert.Equal((2, 6000), (_store.Count("iridium_program"), _store.Count("iridium_inbox WHERE kind = 'watch'")));
     }
 

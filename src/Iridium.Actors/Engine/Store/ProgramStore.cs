@@ -150,9 +150,11 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
     public async Task<CommitOutcome> CommitAsync(ProgramCommit commit)
     {
         CommitOutcome outcome = await Writer.CommitAsync(commit).ConfigureAwait(false);
+        ProgramCommit written = commit;
         if (outcome == CommitOutcome.Fenced && await MakeWayAsync(commit).ConfigureAwait(false) is { } again)
-            outcome = await Writer.CommitAsync(commit = again).ConfigureAwait(false);
-        await FinishClosureAsync(commit).ConfigureAwait(false);
+            outcome = await Writer.CommitAsync(written = again).ConfigureAwait(false);
+        await FinishClosureAsync(written).ConfigureAwait(false);
+        commit.HasWokenNotices = written.HasWokenNotices || written.HasStoredClosure;
         return outcome;
     }
 

@@ -35,7 +35,8 @@ internal sealed record PortableRun(
     public bool HasEvent => Event != new EventIdentity(0, 0, 0);
 }
 
-internal sealed record ExportedRun(long Number, PortableRun Run);
+/// <param name="Closing">The program of its name, if that has a stored <see cref="Closure"/>.</param>
+internal sealed record ExportedRun(long Number, long? Closing, PortableRun Run);
 
 /// <summary>Reads a tenant's log for an archive.</summary>
 /// <param name="program">The only program whose runs are read; null for all.</param>
@@ -86,7 +87,19 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? p
     public DateTimeOffset? Began { get; init; }
 
     /// <summary>Reads the runs of events, and other open ones. Rows of the inbox stand for queued runs.</summary>
-    public Task<IReadOnlyList<ExportedRun>> ListRunsAsync(ExportedRun? after)
+    /// <remarks>An archive has no closures, so nothing would finish a run that one has yet to reach.</remarks>
+    public async Task<IReadOnlyList<ExportedRun>> ListRunsAsync(ExportedRun? after)
+    {
+        while (true)
+        {
+            IReadOnlyList<ExportedRun> page = await ReadRunsAsync(after).ConfigureAwait(false);
+            if (page.FirstOrDefault(run => run.Closing is not null) is not { } unfinished)
+                return page;
+            await new Deletions(database).FinishClosuresAsync(tenant, unfinished.Closing).ConfigureAwait(false);
+        }
+    }
+
+    private Task<IReadOnlyList<ExportedRun>> ReadRunsAsync(ExportedRun? after)
     {
         SqlText runs = $"FROM iridium_run r LEFT JOIN iridium_event e ON e.tenant = r.tenant AND e.number = r.event";
         SqlText next = $"""
@@ -103,11 +116,13 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? p
             tenant,
             $"""
             SELECT r.*, COALESCE(e.id_hash, 0) AS id_hash, COALESCE(e.source_hash, 0) AS source_hash,
-                COALESCE(e.content_hash, 0) AS content_hash
+                COALESCE(e.content_hash, 0) AS content_hash,
+                ({Closure.Stored($"tenant = r.tenant AND name = r.program")}) AS closing
             {runs} WHERE {Db.Page("iridium_run", "r", next, Page)} ORDER BY r.number
             """,
             row => new ExportedRun(
                 row.Long("number"),
+                row.LongOrNull("closing"),
                 new PortableRun(
                     row.As<EventIdentity>(),
                     new ProgramId(tenant, row.Text("program")),

@@ -209,17 +209,7 @@ internal sealed class BatchTable(SqlDatabase database)
         if (job.Description.Action == JobAction.Dismiss)
             locked = await RunRepairs.DismissPageAsync(transaction, locked);
         if (job.Description.Action == JobAction.Delete)
-        {
-            List<LockedProgram> asked = locked;
-            locked = await Deletions.TakePageAsync(transaction, asked, Deletions.WithChildren);
-            // A deletion that has begun is certain. The next step would only find that the status has changed.
-            List<LockedProgram> begun = locked is [] && asked is [{ HasClosure: false } first, ..] ? [first] : [];
-            if (!await TryCancelEventsAsync(transaction, job, locked))
-                locked.Clear();
-            Deletions.DeleteWithChildren(transaction, locked);
-            Deletions.Announce(transaction, locked);
-            locked.AddRange(begun);
-        }
+            locked = await DeleteAsync(transaction, job, locked);
         HashSet<long> valid = [.. locked.Select(program => program.Instance)];
         outcomes.RemoveAll(decision => decision.Row is not null && !valid.Contains(decision.Program.Instance));
         return outcomes;
@@ -274,7 +264,7 @@ internal sealed class BatchTable(SqlDatabase database)
 
     /// <summary>Cancels a page of the events of programs that a job deletes, and adds them to its count.</summary>
     /// <returns>False if there may be more.</returns>
-    private static async ValueTask<bool> TryCancelEventsAsync(
+    private static async ValueTask<List<LockedProgram>> DeleteAsync(
         SqlTransaction transaction,
         JobRecord job,
         List<LockedProgram> programs
@@ -287,12 +277,19 @@ internal sealed class BatchTable(SqlDatabase database)
             WHERE p.instance IN {instances} AND n.tenant = p.tenant AND n.target = p.name AND n.kind = 'event'
             """;
         long before = await transaction.FindAsync<long>(waiting);
-        bool isDone = await EventRouter.TryCancelAsync(transaction, programs);
-        long left = isDone ? 0 : await transaction.FindAsync<long>(waiting);
+        List<LockedProgram> page = await Deletions.TakePageAsync(transaction, programs, Deletions.WithChildren);
+        if (!await EventRouter.TryCancelAsync(transaction, page))
+            page = [];
+        long left = await transaction.FindAsync<long>(waiting);
         if (before > left)
             transaction.Add(
                 $"UPDATE iridium_job SET cancelled_events = cancelled_events + {before - left} WHERE id = {job.Id}"
             );
-        return isDone;
+        Deletions.DeleteWithChildren(transaction, page);
+        Deletions.Announce(transaction, page);
+        // A deletion that has begun is certain. The next step would only find that the status has changed.
+        bool hasBegun =
+            programs is [var first, ..] && await Deletions.WithChildren.IsStoredAsync(transaction, first.Instance);
+        return hasBegun ? programs[..1] : page;
     }
 }

@@ -1,4 +1,5 @@
 using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Features.Archives;
 using Iridium.Actors.Features.Events;
 using Iridium.Runtime.Events;
 using Iridium.Runtime.Runs;
@@ -164,13 +165,127 @@ public sealed class ClosureTests : StoreTest
         AddNotices("watch", target: "other", awaits: "p");
         var packing = new Packing(new ProgramRun(1, new(), Now, 0), new PackedInstance().ToStored(), MayBeShort: false);
 
-        await CommitAsync(Checkpoint(program, Ended) with { Packing = packing });
+        ProgramCommit end = Checkpoint(program, Ended) with { Packing = packing };
 
+        await CommitAsync(end);
+
+        Assert.True(end.HasWokenNotices);
         Assert.Equal(
             (Rows, 1),
             (Notices("state = 'due'"), Database.Count("iridium_program WHERE ended_at IS NOT NULL"))
         );
     }
+
+    [Fact]
+    public async Task An_export_reads_no_run_that_an_end_has_yet_to_cancel()
+    {
+        ProgramRecord program = await CreateAsync("p");
+        AddRuns(100);
+        Database.Execute("UPDATE iridium_run SET event = NULL, cause = @bytes", []);
+        await Store.Writer.CommitAsync(Checkpoint(program, Ended));
+
+        Assert.Empty(await new EventExport(Store.Database, Tenant, program: null).ListRunsAsync(after: null));
+    }
+
+    [Fact]
+    public async Task The_budget_for_history_leaves_no_waiting_run_to_a_name()
+    {
+        ProgramRecord program = await CreateAsync("p");
+        AddRuns(100);
+        Database.Execute("UPDATE iridium_run SET event = NULL");
+        await Store.Writer.CommitAsync(Checkpoint(program, Ended));
+
+        await Store.Tenants.UpdateAsync(Tenant, new() { Limits = new() { MaxHistoryBytes = 1 } });
+        await Store.Database.Storage[Tenant].MaintainAsync();
+        await SweepAsync(Now);
+
+        Assert.Equal(0, Runs("waiting"));
+    }
+
+    [Fact]
+    public async Task A_program_that_an_archive_has_made_its_own_parent_expires()
+    {
+        await CreateAsync("p", Ended);
+        AddNotices("watch", target: "p", awaits: "other");
+        Database.Execute("UPDATE iridium_program SET parent = 7, parent_sender = instance");
+
+        for (int pass = 0; pass < 3; pass++)
+            await Store.Sweeper.SweepAsync(Now.AddYears(1));
+
+        Assert.Equal(0, Database.Count("iridium_program"));
+    }
+
+    [Fact]
+    public async Task A_damaged_closure_does_not_hold_up_the_others()
+    {
+        await CreateAsync("a");
+        ProgramRecord program = await CreateAsync("b");
+        AddRuns(100);
+        Database.Execute("UPDATE iridium_program SET closure = @bytes WHERE name = 'a'", [0]);
+        await Store.Writer.CommitAsync(Checkpoint(program, Ended));
+
+        for (int pass = 0; pass < 40 && Runs("cancelled") < 100; pass++)
+            await Record.ExceptionAsync(() => Store.Sweeper.SweepAsync(Now));
+
+        Assert.Equal(100, Runs("cancelled"));
+    }
+
+    [Fact]
+    public async Task A_deletion_cancels_the_events_from_before_its_beginning_and_no_later_one()
+    {
+        ProgramRecord program = await CreateAsync("p");
+        AddNotices("watch", target: "other", awaits: "p");
+        AddEvent("earlier");
+        await BeginAsync(program, Deletions.WithChildren);
+
+        AddEvent("later");
+        await SweepAsync(Now);
+
+        Assert.Equal((0, 1), (Notices("key = 'earlier'"), Notices("key = 'later'")));
+        Assert.Equal(0, Database.Count("iridium_program"));
+
+        void AddEvent(string key) =>
+            Database.Execute(
+                $"""
+                INSERT INTO iridium_inbox (tenant, key, kind, target, state, position, run)
+                SELECT tenant, '{key}', 'event', name, 'queued', 1, 0 FROM iridium_program
+                """
+            );
+    }
+
+    [Fact]
+    public async Task A_deletion_takes_over_from_an_interrupted_replacement()
+    {
+        ProgramRecord program = await CreateAsync("p", Ended);
+        AddRuns(Rows);
+        Database.Execute("UPDATE iridium_run SET status = 'failed', ended_at = started_at, handler = 'f'");
+        var replacement = new Closure(ForcedEnd.Replacement, "");
+        await BeginAsync(program, replacement);
+        await BeginAsync(program, replacement);
+
+        Assert.NotNull(await Store.Deletions.DeleteProgramAsync(program));
+
+        Assert.Equal((Rows, 1), (Runs("dismissed"), Database.Count("iridium_tombstone WHERE sender IS NOT NULL")));
+    }
+
+    [Fact]
+    public async Task An_interrupted_replacement_leaves_no_run_to_the_name_of_a_deleted_deployment()
+    {
+        ProgramRecord program = await CreateAsync("app/1", Ended, await DeployAsync("app"));
+        AddRuns(3000);
+        Database.Execute("UPDATE iridium_run SET status = 'failed', ended_at = started_at, handler = 'f'");
+        await BeginAsync(program, new Closure(ForcedEnd.Replacement, ""));
+
+        await DeleteDeploymentAsync("app");
+
+        Assert.Equal(3000, Runs("dismissed"));
+    }
+
+    /// <summary>Makes one transaction of a deletion that needs several.</summary>
+    private Task BeginAsync(ProgramRecord program, Closure closure) =>
+        Store.Database.DeleteAsync(Tenant, async write =>
+            await Deletions.TakePageAsync(write, await Deletions.LockAsync(write, [program.Instance]), closure)
+        );
 
     private static string Numbers(int count) =>
         $"WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < {count})";

@@ -48,7 +48,8 @@ internal sealed record Closure(ForcedEnd Ending = ForcedEnd.None, string? Reason
     public bool KeepsSends { get; init; }
 
     /// <summary>Whether it takes the open runs of its name. One that stayed there would outlive its deletion.</summary>
-    public bool Adopts { get; init; }
+    /// <remarks>A deletion that takes over from a replacement takes back what that has left to the name.</remarks>
+    public bool Adopts { get; init; } = Ending == ForcedEnd.DeletionWithChildren;
 
     public bool EndsFailures { get; init; }
 
@@ -90,44 +91,58 @@ internal sealed record Closure(ForcedEnd Ending = ForcedEnd.None, string? Reason
         };
     }
 
-    /// <summary>Returns a query for the first program that meets a condition, and has a stored closure.</summary>
-    public static SqlText FirstStored(SqlText? condition = null) =>
+    /// <summary>Returns a query for the programs that meet a condition, and have stored closures.</summary>
+    public static SqlText Stored(SqlText? condition = null) =>
         $"""
             SELECT instance FROM iridium_program {Db.Index("iridium_program_closure")}
-            WHERE closure IS NOT NULL AND {condition ?? SqlText.Raw("TRUE")} LIMIT 1
+            WHERE closure IS NOT NULL AND {condition ?? SqlText.Raw("TRUE")}
             """;
 
-    /// <summary>Does a page of a locked program's stored closure, and finishes that if nothing is left.</summary>
-    /// <returns>True if only a deletion is left, and it is the one that the caller makes.</returns>
-    public static async ValueTask<bool> ContinueAsync(
-        SqlTransaction transaction,
-        LockedProgram program,
-        ForcedEnd ofCaller = ForcedEnd.None
-    )
+    public static async ValueTask<Closure> ReadAsync(SqlTransaction transaction, LockedProgram program)
     {
-        SqlText stored = $"SELECT closure FROM iridium_program WHERE instance = {program.Instance}";
-        List<byte[]> found = await transaction.QueryAsync(stored, row => row.Bytes("closure"));
-        Closure closure = JsonSerializer.Deserialize<Closure>(found[0])!;
-        foreach (RowChange change in closure.ChangesOf(program.Record))
+        SqlText from = $"FROM iridium_program WHERE instance = {program.Instance}";
+        SqlText query = $"SELECT closure, {CatalogTable.IsVisible} AS is_visible {from}";
+        var found = await transaction.QueryAsync(query, row => (row.Bytes("closure"), row.Bool("is_visible")));
+        (byte[] json, bool isVisible) = found[0];
+        Closure stored = JsonSerializer.Deserialize<Closure>(json)!;
+        // A deleted deployment has closed the runs of its names already, and has no successors.
+        return stored.Ending == ForcedEnd.Replacement && !isVisible
+            ? stored with
+            {
+                Ending = ForcedEnd.Deletion,
+            }
+            : stored;
+    }
+
+    /// <summary>Returns whether it is a program's stored closure, and so is certain to be finished.</summary>
+    public ValueTask<bool> IsStoredAsync(SqlTransaction transaction, long instance) =>
+        transaction.FindAsync<bool>(
+            $"SELECT TRUE FROM iridium_program WHERE instance = {instance} AND closure = {Json()}"
+        );
+
+    /// <summary>Does a page of a locked program's stored closure, and finishes that if nothing is left.</summary>
+    public async ValueTask ContinueAsync(SqlTransaction transaction, LockedProgram program)
+    {
+        foreach (RowChange change in ChangesOf(program.Record))
         {
             // A page can miss a row that another transaction is changing, so its size proves nothing.
             while (await transaction.FindAsync<bool>($"SELECT TRUE {change.From} LIMIT 1"))
             {
                 if (transaction.Size!.HasChangedPage)
-                    return false;
+                    return;
                 await transaction.ExecuteAsync(change.Page);
             }
         }
-        if (closure.Ending is ForcedEnd.None or ForcedEnd.Disabling)
+        if (Ending is ForcedEnd.None or ForcedEnd.Disabling)
         {
             transaction.Add($"UPDATE iridium_program SET closure = NULL WHERE instance = {program.Instance}");
             RunRepairs.MarkFailing(transaction, $"instance = {program.Instance}");
         }
-        else if (closure.Ending == ofCaller)
-            return true;
-        else if (await Deletions.TryDeleteAsync(transaction, program, closure.Ending))
+        else
+        {
+            await Deletions.DeleteAsync(transaction, program, Ending);
             Deletions.Announce(transaction, [program]);
-        return false;
+        }
     }
 
     /// <summary>Changes a few rows within a commit, and stores the closure if others are left.</summary>
@@ -146,8 +161,7 @@ internal sealed record Closure(ForcedEnd Ending = ForcedEnd.None, string? Reason
     }
 
     /// <summary>Returns the statement that stores it.</summary>
-    public SqlText Store(long instance) =>
-        $"UPDATE iridium_program SET closure = {JsonSerializer.SerializeToUtf8Bytes(this)} WHERE instance = {instance}";
+    public SqlText Store(long instance) => $"UPDATE iridium_program SET closure = {Json()} WHERE instance = {instance}";
 
     /// <summary>Terminates those of some locked programs that are alive, before any page tells of their end.</summary>
     public void Terminate(SqlTransaction transaction, List<LockedProgram> programs)
@@ -196,4 +210,6 @@ internal sealed record Closure(ForcedEnd Ending = ForcedEnd.None, string? Reason
         if (WakesWatchers || WakesCallers)
             yield return Notices.Waking(tenant, program.Id.Name, onlyCallers: !WakesWatchers);
     }
+
+    private byte[] Json() => JsonSerializer.SerializeToUtf8Bytes(this);
 }

@@ -62,7 +62,7 @@ internal sealed class Deletions(SqlDatabase database)
     /// <returns>The row as it was; null if it does not exist.</returns>
     public async Task<ProgramRecord?> DeleteProgramAsync(ProgramRecord program, bool isReplacement = false)
     {
-        Closure closure = isReplacement ? WithChildren with { Ending = ForcedEnd.Replacement } : WithChildren;
+        Closure closure = isReplacement ? new(ForcedEnd.Replacement, RunTable.InstanceDeleted) : WithChildren;
         ProgramRecord? deleted = null;
         while (!await database.DeleteAsync(program.Id.Tenant, DeletePageAsync).ConfigureAwait(false))
             continue;
@@ -72,25 +72,33 @@ internal sealed class Deletions(SqlDatabase database)
 
         async ValueTask<bool> DeletePageAsync(SqlTransaction transaction)
         {
-            // The sweep may finish a deletion that has begun here.
             if (await LockAsync(transaction, [program.Instance]) is not [var locked])
                 return true;
-            deleted = locked.Record;
-            return await TakePageAsync(transaction, [locked], closure) is not []
-                && await TryDeleteAsync(transaction, locked, closure.Ending);
+            bool fits =
+                await TakePageAsync(transaction, [locked], closure) is not []
+                && (isReplacement || await EventRouter.TryCancelAsync(transaction, [locked]));
+            if (fits)
+                await DeleteAsync(transaction, locked, closure.Ending);
+            if (fits || await closure.IsStoredAsync(transaction, locked.Instance))
+                deleted ??= locked.Record;
+            return fits;
         }
     }
 
-    /// <summary>Does a page of the first stored <see cref="Closure"/> whose program meets a condition.</summary>
+    /// <summary>Does a page of a stored <see cref="Closure"/> whose program meets a condition.</summary>
+    /// <remarks>It chooses at random, so that one which fails each time does not hold up the others.</remarks>
     /// <returns>False if there is none.</returns>
-    public Task<bool> ContinueClosureAsync(SqlAccount account, SqlText? condition = null) =>
-        database.WriteIfAnyAsync(account, "close", Closure.FirstStored(condition), async (transaction, first) =>
+    public Task<bool> ContinueClosureAsync(SqlAccount account, SqlText? condition = null)
+    {
+        SqlText any = $"{Closure.Stored(condition)} ORDER BY {Db.Random} LIMIT 1";
+        return database.WriteIfAnyAsync(account, "close", any, async (transaction, chosen) =>
         {
             transaction.AllowReserve();
-            if (await LockAsync(transaction, first) is [{ HasClosure: true } program])
-                await Closure.ContinueAsync(transaction, program);
+            if (await LockAsync(transaction, chosen) is [{ HasClosure: true } program])
+                await (await Closure.ReadAsync(transaction, program)).ContinueAsync(transaction, program);
             return true;
         });
+    }
 
     /// <summary>Finishes the stored closures of a tenant's programs, or of one.</summary>
     /// <returns>Whether there were any.</returns>
@@ -156,38 +164,30 @@ internal sealed class Deletions(SqlDatabase database)
             """;
         bool wasHeld = false;
         // A transaction may close only a page of the holder's rows.
-        while (await database.WriteIfAnyAsync(id.Tenant, "delete", holder, DeleteAsync).ConfigureAwait(false))
+        while (await database.WriteIfAnyAsync(id.Tenant, "delete", holder, DeleteHolderAsync).ConfigureAwait(false))
             wasHeld = true;
         return wasHeld;
 
-        async ValueTask<bool> DeleteAsync(SqlTransaction transaction, long[] holders)
+        async ValueTask<bool> DeleteHolderAsync(SqlTransaction transaction, long[] holders)
         {
             if (await TakePageAsync(transaction, await LockAsync(transaction, holders)) is [var program])
-                await TryDeleteAsync(transaction, program, ForcedEnd.Deletion);
+                await DeleteAsync(transaction, program, ForcedEnd.Deletion);
             return true;
         }
     }
 
     /// <summary>Deletes a program whose rows fit, and counts it for the job that was to delete it, if any.</summary>
-    /// <returns>False if it has cancelled a page of its events instead.</returns>
-    public static async ValueTask<bool> TryDeleteAsync(
-        SqlTransaction transaction,
-        LockedProgram program,
-        ForcedEnd ending
-    )
+    public static async ValueTask DeleteAsync(SqlTransaction transaction, LockedProgram program, ForcedEnd ending)
     {
         SqlQuery<long> jobs = transaction.Add<long>(
             $"SELECT deleted_by FROM iridium_origin WHERE id = {program.Origin} AND +deleted_by IS NOT NULL"
         );
         await transaction.FlushAsync();
-        if (ending != ForcedEnd.DeletionWithChildren)
-            Delete(transaction, [program], ending == ForcedEnd.Replacement);
-        else if (await EventRouter.TryCancelAsync(transaction, [program]))
+        if (ending == ForcedEnd.DeletionWithChildren)
             DeleteWithChildren(transaction, [program]);
         else
-            return false;
+            Delete(transaction, [program], ending == ForcedEnd.Replacement);
         jobs.Rows.ForEach(job => transaction.Add($"UPDATE iridium_job SET succeeded = succeeded + 1 WHERE id = {job}"));
-        return true;
     }
 
     /// <summary>Locks programs in order to delete them. The transaction must not have locked any row yet.</summary>
@@ -199,7 +199,7 @@ internal sealed class Deletions(SqlDatabase database)
 
     /// <summary>Returns the first of some locked programs, as many as one transaction can end or delete.</summary>
     /// <param name="closure">What the caller does with them; null for <see cref="ForcedEnd.Deletion"/>.</param>
-    /// <returns>None if it has begun or continued a closure of the first one instead, which cannot be undone.</returns>
+    /// <returns>None if it has done a page of the first one's rows instead. Its closure then ends it.</returns>
     public static async ValueTask<List<LockedProgram>> TakePageAsync(
         SqlTransaction transaction,
         List<LockedProgram> programs,
@@ -207,19 +207,32 @@ internal sealed class Deletions(SqlDatabase database)
     )
     {
         closure ??= new Closure(ForcedEnd.Deletion, RunTable.InstanceDeleted);
+        bool isWithChildren = closure.Ending == ForcedEnd.DeletionWithChildren;
         if (programs is [{ HasClosure: true } first, ..])
-            return await Closure.ContinueAsync(transaction, first, closure.Ending) ? [first] : [];
+        {
+            Closure stored = await Closure.ReadAsync(transaction, first);
+            // Another kind of deletion would leave the children and the events.
+            bool takesOver = isWithChildren && stored.Ending is ForcedEnd.Deletion or ForcedEnd.Replacement;
+            await (takesOver ? BeginAsync(first) : stored.ContinueAsync(transaction, first));
+            return [];
+        }
         programs = [.. programs.TakeWhile(program => !program.HasClosure)];
         while (programs is [_, ..] && await transaction.FindAsync<bool>(BeyondPage(programs.Select(p => p.Instance))))
         {
             if (programs is [var only])
-            {
-                closure.Terminate(transaction, programs);
-                transaction.Add(closure.Store(only.Instance));
-            }
+                await BeginAsync(only);
             programs = programs[..(programs.Count / 2)];
         }
         return programs;
+
+        // The events go first, because a watcher that a page has woken may publish one for a successor.
+        async ValueTask BeginAsync(LockedProgram program)
+        {
+            if (isWithChildren && !await EventRouter.TryCancelAsync(transaction, [program]))
+                return;
+            closure.Terminate(transaction, [program]);
+            transaction.Add(closure.Store(program.Instance));
+        }
     }
 
     /// <summary>Returns a query for whether the end of some programs changes more than a page.</summary>
@@ -291,12 +304,19 @@ internal sealed class Deletions(SqlDatabase database)
         Remove(transaction, programs, isReplacement);
     }
 
-    /// <remarks>The parent is read again, because an earlier statement may have changed it.</remarks>
+    /// <remarks>
+    /// The parent is read again, because an earlier statement may have changed it. An archive can make a program its
+    /// own parent, whose children would meet the condition for ever.
+    /// </remarks>
     public static RowChange PassingOfChildren(ProgramRecord child) =>
         new(
             "iridium_program",
             Db.Index("iridium_program_parent_sender"),
-            $"tenant = {Owned.TenantOf(child.Instance)} AND parent_sender = {child.Sender}",
+            $"""
+            tenant = {Owned.TenantOf(child.Instance)} AND parent_sender = {child.Sender}
+                AND {child.Sender} <> (
+                    SELECT p.parent_sender FROM iridium_program p WHERE p.instance = {child.Instance})
+            """,
             $"""
             (parent, parent_sender) = (
                 SELECT p.parent, p.parent_sender FROM iridium_program p WHERE p.instance = {child.Instance})

@@ -93,7 +93,7 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
         return
         [
             new(ClockCorrection.Sweepable, () => store.ClockCorrection.SweepAsync(now, store.Schedules)),
-            new(Closure.FirstStored(), () => store.Deletions.ContinueClosureAsync(NodeTask.Housekeeping)),
+            new(Closure.Stored(), () => store.Deletions.ContinueClosureAsync(NodeTask.Housekeeping)),
             new(Ended(ended), () => DeleteEndedAsync(ended)),
             new(ImportTable.Sweepable(), new ImportTable(store.Database).SweepAsync),
             new(MessageTable.Sweepable, store.Messages.SweepAsync),

@@ -56,8 +56,8 @@ internal sealed class HistoryBudget(SqlDatabase database, StorageScan scan)
     private static async ValueTask<bool> PruneAsync(SqlTransaction transaction, long[] instances, DateTimeOffset cutoff)
     {
         List<LockedProgram> programs = await Deletions.LockAsync(transaction, instances);
-        // An export or an import may be halfway through a suspended program.
-        programs.RemoveAll(program => program.Record.Suspension is not null);
+        // An export or an import may be halfway through a suspended program. A closure needs its runs to stay.
+        programs.RemoveAll(program => program.Record.Suspension is not null || program.HasClosure);
         List<long> ended = await transaction.QueryAsync<long>(
             $"""
             SELECT r.instance FROM iridium_program r {Db.ByKey} WHERE r.instance IN {instances} AND r.owner IS NULL

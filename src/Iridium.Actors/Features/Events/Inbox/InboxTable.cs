@@ -393,7 +393,7 @@ internal sealed class InboxTable(SqlDatabase database)
             _ => (SqlText)
                 $"""
                     FROM iridium_inbox n WHERE n.tenant = {tenant} AND n.key = {notice} AND (n.kind <> 'watch'
-                        OR ({Closure.FirstStored($"tenant = n.tenant AND name = n.target")}) IS NULL)
+                        OR ({Closure.Stored($"tenant = n.tenant AND name = n.target")}) IS NULL)
                     """,
         };
         int maxBytes = reading.IsLarge ? int.MaxValue : MaxSmallBytes;
