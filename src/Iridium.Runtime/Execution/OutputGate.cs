@@ -12,12 +12,6 @@ namespace Iridium.Runtime.Execution;
 /// <param name="isDurable">If not, records are dropped, and only <see cref="RequireCommit"/> closes the gate.</param>
 internal sealed class OutputGate(bool isDurable)
 {
-    /// <summary>What a row costs the store besides its values.</summary>
-    public const int RowBytes = 1 << 10;
-
-    /// <summary>The effects and the rows at which a program pauses until its next commit.</summary>
-    private const int MaxBytes = 1 << 20;
-
     private readonly Queue<(long Commit, ProgramEffect Effect)> _effects = [];
     private List<JournalRecord> _records = [];
     private List<long>? _settled;
@@ -25,8 +19,6 @@ internal sealed class OutputGate(bool isDurable)
     private List<CallWatch>? _watches;
     private List<AcceptedEvent>? _accepted;
     private bool _wakesEvents;
-    private long _effectBytes;
-    private long _rowBytes;
     private long _taken;
     private long _committed;
 
@@ -35,7 +27,8 @@ internal sealed class OutputGate(bool isDurable)
 
     public int UntakenRecords => _records.Count;
 
-    public bool IsFull => _effectBytes + _rowBytes >= MaxBytes;
+    /// <summary>The size of the results, arguments and records in the effects that are held back.</summary>
+    public long Bytes { get; private set; }
 
     /// <summary>The number of the commit that covers everything so far.</summary>
     public long Barrier => NeedsCommit ? _taken + 1 : _taken;
@@ -63,17 +56,12 @@ internal sealed class OutputGate(bool isDurable)
         (_settled ??= []).Add(number);
         if (isAnswered)
             (_answered ??= []).Add(number);
-        CountRow();
         RequireCommit();
     }
-
-    /// <summary>Notes that the next commit writes a row, or writes it again.</summary>
-    public void CountRow(long bytes = 0) => NeedsCommit |= (_rowBytes += RowBytes + bytes) >= MaxBytes;
 
     public void WriteWatch(Call call, bool isDue)
     {
         (_watches ??= []).Add(new CallWatch(call.Caller, call.Sender, call.Number, isDue));
-        CountRow();
         RequireCommit();
     }
 
@@ -88,40 +76,33 @@ internal sealed class OutputGate(bool isDurable)
     public void AcceptEvent(AcceptedEvent accepted) => (_accepted ??= []).Add(accepted);
 
     /// <summary>Moves the changes of those rows into a commit.</summary>
-    /// <remarks>
-    /// An answer removes a second row, the mark of its call's start. A mark that a crash leaves behind only keeps a
-    /// retry from repeating the call, so later commits remove those that do not fit.
-    /// </remarks>
     public RuntimeCommit TakeRows(RuntimeCommit commit)
     {
         if ((_settled, _watches, _accepted, _wakesEvents) is (null, null, null, false))
             return commit;
-        List<long> answered = _answered ?? [];
         commit = commit with
         {
             SettledHostCalls = [.. _settled?.Distinct() ?? []],
-            AnsweredHostCalls = [.. answered.Take(MaxBytes / RowBytes)],
+            AnsweredHostCalls = _answered ?? [],
             CallWatches = _watches ?? [],
             AcceptedEvents = _accepted ?? [],
             WakesEvents = _wakesEvents,
         };
         (_settled, _answered, _watches, _accepted, _wakesEvents) = (null, null, null, null, false);
-        foreach (long number in answered.Skip(MaxBytes / RowBytes))
-            Settle(number, isAnswered: true);
         return commit;
     }
 
     public void Emit(ProgramEffect effect)
     {
         _effects.Enqueue((Barrier, effect));
-        _effectBytes += SizeOf(effect);
+        Bytes += SizeOf(effect);
     }
 
     public List<JournalRecord> TakeCommit()
     {
         Invariant.Require(_taken == _committed, "At most one commit is in flight.");
         List<JournalRecord> records = _records;
-        (_records, _rowBytes) = ([], 0);
+        _records = [];
         NeedsCommit = false;
         _taken++;
         return records;
@@ -137,7 +118,7 @@ internal sealed class OutputGate(bool isDurable)
     {
         bool isDue = _effects.TryPeek(out (long Commit, ProgramEffect Effect) first) && first.Commit <= _taken;
         effect = isDue ? _effects.Dequeue().Effect : null;
-        _effectBytes -= SizeOf(effect);
+        Bytes -= SizeOf(effect);
         return effect is not null;
     }
 

@@ -32,6 +32,9 @@ internal sealed class ProgramRuntime
     /// <summary>The same for a program that prints in a loop, in characters.</summary>
     private const int MaxUntakenOutput = 1 << 20;
 
+    /// <summary>The same for results and arguments; see <see cref="IsFull"/>.</summary>
+    private const int MaxUntakenBytes = 1 << 20;
+
     /// <summary>The tasks and the timers that are listed for people. Each step may describe the tasks again.</summary>
     private const int MaxListed = 100;
 
@@ -111,10 +114,10 @@ internal sealed class ProgramRuntime
             : Journal.HasMoreToReplay;
 
     /// <summary>
-    /// Whether so many bytes of effects and rows wait to be taken that it should pause. Returning a large value
+    /// Whether so many bytes of effects and results wait to be taken that it should pause. Returning a large value
     /// costs little fuel, so one slice could otherwise emit gigabytes.
     /// </summary>
-    public bool IsFull => Journal.IsLive && _gate.IsFull;
+    public bool IsFull => Journal.IsLive && _gate.Bytes + Inbox.UntakenResultBytes >= MaxUntakenBytes;
 
     /// <summary>Whether <see cref="RunSlice"/> ends early once it <see cref="IsFull"/>. A copy runs on.</summary>
     public bool PausesWhenFull { get; set; }
@@ -713,9 +716,6 @@ internal sealed class ProgramRuntime
         Journal.Tracker = tracker;
         Host.TrackInFlight(Current, includesMessages);
     }
-
-    /// <inheritdoc cref="OutputGate.CountRow"/>
-    public void CountRow(long bytes) => _gate.CountRow(bytes);
 
     /// <summary>Returns whether a call has been accepted, and has no result yet.</summary>
     public bool IsPending(CallKey key) => Inbox.FindPending(key) is not null;

@@ -155,12 +155,10 @@ internal sealed class RunLog(ProgramRuntime runtime)
         else if (!isListed && CanBeRedelivered(call))
             _unlisted[key] = call;
         Report(call, hasFailed: false);
-        Weigh(call);
     }
 
     public void Finish(Call call, CallResult result)
     {
-        Weigh(call);
         _unlisted.Remove(ProgramRun.KeyOf(call), out Call? whole);
         if (Report(whole ?? call, hasFailed: result.Failure != 0) is { } run)
             _changed[run.Key] = End(runtime, run, call, result);
@@ -282,13 +280,6 @@ internal sealed class RunLog(ProgramRuntime runtime)
 
     /// <summary>Returns whether a program or a client has sent a call, and does not wait for its result.</summary>
     private static bool IsSend(Call call) => call.Sender != 0 && CanBeRedelivered(call);
-
-    /// <summary>Lets large arguments fill a commit long before <see cref="MaxUntaken"/> runs do.</summary>
-    private void Weigh(Call call)
-    {
-        if (runtime.IsLive && KeptBytes(call) is > OutputGate.RowBytes and var bytes)
-            runtime.CountRow(bytes);
-    }
 
     private void Put(ProgramRun run) => _changed[run.Key] = run;
 

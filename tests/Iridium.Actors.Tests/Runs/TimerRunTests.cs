@@ -230,6 +230,25 @@ public sealed class TimerRunTests : EventTest
         await ExpectAsync("remind", Cancelled, Cancelled, Succeeded, Waiting);
     }
 
+    [Fact, Trait("Category", "Long")]
+    public async Task A_restore_brings_back_more_schedules_than_fit_in_a_transaction()
+    {
+        const int Count = 15_000;
+        await RestartWithClockAsync();
+        await DeployAsync(
+            "app",
+            Booking + $"def go(every):\n    for i in range({Count}): schedule(remind, i, every=every)"
+        );
+        await Instance.Call("go", 60_000);
+        long before = Database.Count("iridium_journal");
+        await Instance.Call("go", 3600);
+
+        await Instance.RestoreAsync(RestorePoint.AtEntry(before));
+
+        Assert.Equal(Count, Database.Count("iridium_run WHERE status = 'waiting'"));
+        Assert.Equal(0, Database.Count("iridium_program WHERE reserved_until IS NOT NULL"));
+    }
+
     [Fact]
     public async Task An_event_is_kept_for_a_week_after_its_timer_has_run()
     {

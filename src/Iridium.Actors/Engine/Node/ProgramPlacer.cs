@@ -105,6 +105,8 @@ internal sealed class ProgramPlacer(
             (ProgramRecord? record, NameDeletions deletions) = await store
                 .Names.FindAsync(request.Program)
                 .ConfigureAwait(false);
+            if (await CommitPage.FinishAsync(store.Database, record).ConfigureAwait(false))
+                continue;
             if (
                 record is null
                 && isOfOneEvent

@@ -171,13 +171,16 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
         commit.FailuresAfter = failures is [var state] ? state : null;
     }
 
-    /// <remarks>It promotes a short run, so the caller finds all rows of the program.</remarks>
+    /// <remarks>It promotes a short run and finishes a commit, so the caller finds all rows of the program.</remarks>
     public async Task<ProgramRecord?> FindProgramAsync(ProgramId id)
     {
         await ShortRuns.PromoteAsync(id).ConfigureAwait(false);
-        return await database
+        ProgramRecord? found;
+        do found = await database
             .FindAsync(id.Tenant, CatalogTable.ByName(id), row => CatalogTable.Read(row, id.Tenant))
             .ConfigureAwait(false);
+        while (await CommitPage.FinishAsync(database, found).ConfigureAwait(false));
+        return found;
     }
 
     /// <summary>Also finds an instance that is <see cref="ProgramRecord.Packed"/>, for those who only read.</summary>

@@ -69,6 +69,9 @@ internal sealed record ProgramRecord(
 
     public FailureState Failures { get; init; } = FailureState.None;
 
+    /// <summary>Whether its latest commit had a <see cref="CommitPage"/> left when the row was read.</summary>
+    public bool HasSurplus { get; init; }
+
     /// <summary>Its history and output, if it has no row because its run has taken its place.</summary>
     public PackedInstance? Packed { get; init; }
 }

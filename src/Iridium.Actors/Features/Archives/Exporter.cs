@@ -150,9 +150,7 @@ internal sealed class Exporter(
         await store.ShortRuns.PromoteAsync(tenant, deployment: null).ConfigureAwait(false);
         await foreach (ProgramRecord[] page in ListAsync().Chunk(Page).ConfigureAwait(false))
         {
-            long[] instances = [.. page.Select(program => program.Instance)];
-            await foreach (ProgramRows rows in _scanner.ReadAsync(instances, cancellationToken).ConfigureAwait(false))
-                await WriteProgramAsync(rows, now).ConfigureAwait(false);
+            await WriteProgramsAsync([.. page.Select(program => program.Instance)], now).ConfigureAwait(false);
             options.Progress?.Report(new OperationProgress(_rules.Programs, Math.Max(total, _rules.Programs)));
         }
         if (_mayRepeatRequests)
@@ -169,6 +167,17 @@ internal sealed class Exporter(
             throw new ProgramRejectedException(
                 $"Tenant {tenant} was resumed or deleted during the move, so two copies could act. Export again."
             );
+    }
+
+    private async Task WriteProgramsAsync(long[] instances, DateTimeOffset now)
+    {
+        await foreach (ProgramRows rows in _scanner.ReadAsync(instances, cancellationToken).ConfigureAwait(false))
+        {
+            if (await CommitPage.FinishAsync(store.Database, rows.Program).ConfigureAwait(false))
+                await WriteProgramsAsync([rows.Program.Instance], now).ConfigureAwait(false);
+            else
+                await WriteProgramAsync(rows, now).ConfigureAwait(false);
+        }
     }
 
     private async Task WriteLogAsync(IAsyncEnumerable<ArchiveRecord> records)

@@ -136,9 +136,8 @@ internal sealed class RunTable(SqlDatabase database)
     private static long PruneInterval(ProgramRun run) =>
         Math.Clamp(TransactionSize.Page / 4 / (1 + (run.Call?.Length ?? 0)), 1, 256);
 
-    public static void Write(SqlTransaction transaction, PendingCommit pending, TimeSpan retention)
+    public static void Write(SqlTransaction transaction, ProgramCommit commit, TimeSpan retention)
     {
-        (ProgramCommit commit, long instance) = (pending.Commit, pending.Instance);
         foreach (SqlStatement isOpen in RunRepairs.LockRetried(transaction, commit))
             transaction.Require(isOpen);
         foreach (AcceptedEvent accepted in commit.AcceptedEvents)
@@ -159,7 +158,7 @@ internal sealed class RunTable(SqlDatabase database)
                 transaction.AddIndependent(Put(commit.Program, run, retention));
         }
         if (Prunes(commit))
-            Prune(transaction, instance);
+            Prune(transaction, commit.Program.Instance);
     }
 
     /// <summary>Cancels the runs that a commit's end or restore leaves unfinished.</summary>

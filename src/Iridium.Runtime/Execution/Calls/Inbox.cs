@@ -22,7 +22,6 @@ internal sealed class Inbox
     private readonly Dictionary<long, Call> _tasks = [];
     private readonly List<CallKey> _cancellations = [];
     private List<(CallKey Key, CallResult Result)> _untaken = [];
-    private HashSet<CallResult>? _replayed;
     private HashSet<CallKey>? _serial;
     private long _tasksStarted;
     private int _tasksWithChain;
@@ -122,6 +121,9 @@ internal sealed class Inbox
     public long OwnBytes { get; private set; }
 
     public bool HasUntakenResults => _untaken.Count > 0;
+
+    /// <summary>The size of the results that have been added since the latest commit was taken.</summary>
+    public long UntakenResultBytes { get; private set; }
 
     /// <summary>
     /// Far more one-way calls may queue than others, so that two programs that send to each other do not block each
@@ -241,7 +243,7 @@ internal sealed class Inbox
         var call = new Call(queued)
         {
             Arguments = ByteString.Empty,
-            ArgumentBytes = queued.Arguments.Length > OutputGate.RowBytes ? queued.Arguments.Length : 0,
+            ArgumentBytes = queued.Arguments.Length > 1 << 10 ? queued.Arguments.Length : 0,
             Request = queued.IdempotencyKey.Length > 0 ? queued.RequestHash : 0,
         };
         if (_pending.TryGetValue(call.Key, out PendingCall? pending) && ReferenceEquals(pending.Call, queued))
@@ -368,9 +370,6 @@ internal sealed class Inbox
         );
         if (call.IdempotencyKey.Length > 0)
             result.Request = call.RequestHash;
-        // The commit that has recorded what follows has stored it. Room in the table can differ in a replay.
-        if (call.IsRetained && !_log.IsLive && _log.HasMoreToReplay)
-            (_replayed ??= new(ReferenceEqualityComparer.Instance)).Add(result);
         if (call.IsRetained || !Deduplication.HasRoomFor(result))
             Store(call.Key, result);
         else
@@ -384,12 +383,13 @@ internal sealed class Inbox
     {
         _unstored[key] = result;
         _untaken.Add((key, result));
-        _gate.CountRow(result.Size);
+        UntakenResultBytes += result.Size;
     }
 
     /// <summary>Returns the results for the next commit. They stay in memory until <see cref="Stored"/>.</summary>
     public IReadOnlyList<(CallKey Key, CallResult Result)> TakeResults()
     {
+        UntakenResultBytes = 0;
         if (_untaken.Count == 0)
             return [];
         List<(CallKey, CallResult)> results = _untaken;
@@ -397,13 +397,13 @@ internal sealed class Inbox
         return results;
     }
 
-    /// <summary>Drops the results that a replay has derived again although they are stored or have expired.</summary>
+    /// <summary>Drops the results that a replay has derived again although they have expired.</summary>
     /// <param name="time">Unix milliseconds.</param>
     public void DropResultsBefore(long time)
     {
-        var isDropped = _untaken.ToLookup(one => one.Result.At < time || _replayed?.Contains(one.Result) == true);
-        Stored([.. isDropped[true].Where(one => _unstored[one.Key] == one.Result)]);
-        (_untaken, _replayed) = ([.. isDropped[false]], null);
+        Stored([.. _untaken.Where(one => one.Result.At < time && _unstored[one.Key] == one.Result)]);
+        _untaken.RemoveAll(one => one.Result.At < time);
+        UntakenResultBytes = _untaken.Sum(one => (long)one.Result.Size);
     }
 
     public void Stored(IReadOnlyList<(CallKey Key, CallResult Result)> results)

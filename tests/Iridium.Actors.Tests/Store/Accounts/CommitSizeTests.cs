@@ -1,91 +1,131 @@
-using Iridium.Actors.Tests.Events;
-using Iridium.Actors.Tests.Runtime;
+using System.Runtime.CompilerServices;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Features.Events;
+using Iridium.Runtime.Execution;
+using Iridium.Runtime.Runs;
+using Iridium.Runtime.Wire;
 
 namespace Iridium.Actors.Tests.Store;
 
-/// <summary>A program divides among several commits what would not fit into one.</summary>
-public sealed class CommitSizeTests : EventTest
+/// <summary>One commit names more rows than a transaction may change.</summary>
+/// <inheritdoc cref="ClosureTests"/>
+public sealed class CommitSizeTests : StoreTest
 {
+    private const int Rows = 20_000;
+
+    private static readonly long[] Numbers = [.. Enumerable.Range(1, Rows).Select(number => (long)number)];
+
     [Fact]
-    public async Task Tasks_with_large_arguments_end_in_several_commits_also_in_a_later_activation()
+    public async Task Calls_sends_and_approvals_end_at_once()
     {
-        await StartNodeAsync();
-        ProgramHandle app = await DeployAsync(
-            "app",
-            """
-            gate = asyncio.Event()
-            def open_up(): gate.set()
-            async def work(data):
-                del data
-                await gate.wait()
+        ProgramRecord program = await CreateAsync("p");
+        Database.Execute(
+            $"""
+            WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < {Rows})
+            INSERT INTO iridium_pending (tenant, instance, number, id, kind)
+            SELECT tenant, instance, i, 'id' || i, 'start' FROM iridium_program, n
             """
         );
-        for (int count = 0; count < 20; count++)
-            await app.SendAsync("work", [new string('x', 600_000)]);
-        await RunsAsync(RunStatus.Waiting, 20);
-        FaultyStore faults = await RestartWithFaultsAsync();
+        ProgramCommit commit = Append(program, 2) with
+        {
+            Runs = [.. Numbers.Select(key => Run(key) with { Status = RunStatus.Failed, EndedAt = Now })],
+            CallWatches = [.. Numbers.Select(number => new CallWatch("caller", 1, number, IsDue: true))],
+            SettledHostCalls = Numbers,
+            AnsweredHostCalls = Numbers[1..],
+            SettledAt = Now,
+        };
 
-        await Client.GetProgram("app").Call("open_up");
+        await CommitAsync(commit);
 
-        await RunsAsync(RunStatus.Waiting, 0);
-        int[] ended =
+        Assert.Equal((Rows, Rows, 1), (Count("run"), Count("inbox WHERE state = 'due'"), Count("pending")));
+        Assert.True(commit.FailuresAfter!.HasOpen);
+    }
+
+    [Theory]
+    [InlineData(Rows, 0)]
+    [InlineData(40, 1 << 20)]
+    public async Task A_restore_brings_back_schedules_before_it_cancels_other_runs(int count, int bytes)
+    {
+        ProgramRecord program = await CreateAsync("p");
+        ProgramRun[] runs = [.. Numbers[..count].Select(key => Run(key) with { DueAt = Now, Call = new byte[bytes] })];
+
+        await CommitAsync(
+            Activation(program, 2) with
+            {
+                Runs = runs,
+                KeptRuns = [.. runs[..^1].Select(run => run.Key)],
+                DeletesPendingCalls = true,
+                SettledAt = Now,
+            }
+        );
+
+        Assert.Equal((count, count - 1), (Count("run"), Count("run WHERE status = 'waiting'")));
+        Assert.Equal(0, Count("run a JOIN iridium_run b ON b.number = a.number + 1 WHERE b.key > a.key"));
+    }
+
+    [Theory]
+    [InlineData("sweep")]
+    [InlineData("recovery")]
+    [InlineData("lookup")]
+    [InlineData("activation")]
+    public async Task Results_that_a_crash_has_left_between_pages_are_stored_before_anyone_needs_them(string next)
+    {
+        ProgramRecord program = await CreateAsync("p");
+        StoredResult[] results =
         [
-            .. from operation in faults.Operations
-            select operation.Commit?.Runs.Count(run => run is { Cause.Function: "work", EndedAt: not null }) ?? 0,
+            .. Numbers.Select(key => new StoredResult($"\ud800{key}", Now.AddDays(1), Bytes(9, 1))),
         ];
-        Assert.Equal((20, 2), (ended.Sum(), ended.Max()));
+        await Store.Writer.CommitAsync(Append(program, 2) with { Results = results, Snapshot = Entry(2) });
+        await Store.Deletions.ContinueClosureAsync(Tenant);
+        Assert.InRange(Count("call"), 1, Rows / 2);
+        Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Append(program, 3)));
+
+        await (
+            next switch
+            {
+                "sweep" => SweepAsync(Now),
+                "recovery" => Store.History.LoadAsync(program),
+                "lookup" => Store.FindProgramAsync(program.Id),
+                _ => CommitAsync(Activation(program, 3)),
+            }
+        );
+
+        Assert.Equal((Rows, 0, 0), (Count("call"), Count("surplus"), Count("program WHERE closure IS NOT NULL")));
+        Assert.Equal(Bytes(9, 1), (await Store.Results.FindAsync(program, results[^1].Key, Now))!.Data.ToArray());
     }
 
     [Fact]
-    public void A_replay_does_not_store_the_results_of_its_journal_again()
+    public async Task The_retry_of_a_closed_run_fences_its_whole_commit()
     {
-        var driver = new RuntimeDriver();
-        DrivenProgram program = driver.Add("program", "def echo(value): return value");
-        for (int key = 0; key < 50; key++)
-        {
-            driver.Submit("program", RuntimeDriver.Invocation("echo", key) with { IdempotencyKey = $"{key}" });
-            driver.Run();
-        }
+        ProgramRecord program = await CreateAsync("p");
+        ProgramRun retried = Run(Rows + 1) with { Status = RunStatus.Retried };
 
-        program.Restart();
-        driver.Run(until: () => program.Runtime.IsLive);
+        ProgramCommit commit = Activation(program, 2) with { Runs = [.. Numbers.Select(Run), retried] };
 
-        // Nothing follows the last one in the journal, so the replay cannot tell that it was stored.
-        Assert.InRange(program.Runtime.TakeCommit(withSnapshot: false).Results.Count, 0, 1);
+        Assert.Equal((CommitOutcome.Fenced, 0), (await Store.CommitAsync(commit), Count("run")));
     }
 
+    /// <summary>A crash can leave a page to the next build, and its format has neither names nor versions.</summary>
     [Fact]
-    public void Many_small_results_pause_a_program_until_its_next_commit()
+    public void The_fields_of_a_stored_page_stay()
     {
-        var driver = new RuntimeDriver();
-        ProgramRuntime runtime = driver.Add("program", "def f(): pass").Runtime;
-        driver.Run();
+        IEnumerable<string> fields =
+            from type in WireFormat.TypesIn(typeof(CommitPage.Stored))
+            where type.GetMethod("<Clone>$") is not null
+            orderby type.Name
+            from field in WireFormat.FieldsOf(type)
+            select $"{type.Name}.{field.Name.TrimStart('<').Split('>')[0]}: {WireFormat.TypeOf(field).Name}"
+                + (WireFormat.MayBeNull(field) ? "?" : "");
 
-        for (int number = 1; number <= 2000; number++)
-            runtime.Inbox.Store(CallKey.Of(1, number, null), new CallResult());
-
-        Assert.True(runtime.IsFull);
-        runtime.TakeCommit(withSnapshot: false);
-        Assert.False(runtime.IsFull);
+        if (Environment.GetEnvironmentVariable("UPDATE_GOLDEN") == "1")
+            File.WriteAllLines(FrozenFile(), fields);
+        Assert.Equal(File.ReadAllLines(FrozenFile()), fields);
     }
 
-    [Fact]
-    public void Host_calls_are_settled_together_and_later_commits_remove_the_marks_of_their_starts()
-    {
-        var gate = new OutputGate(isDurable: true);
-        long[] numbers = [.. Enumerable.Range(1, 10_000).Select(number => (long)number)];
-        Array.ForEach(numbers, number => gate.Settle(number, isAnswered: true));
-        List<RuntimeCommit> commits = [];
+    private static string FrozenFile([CallerFilePath] string caller = "") =>
+        Path.Combine(Path.GetDirectoryName(caller)!, "frozen-page.txt");
 
-        while (gate.NeedsCommit)
-        {
-            gate.TakeCommit();
-            commits.Add(gate.TakeRows(new RuntimeCommit(0, null, null, [], [])));
-            gate.Committed();
-        }
+    private static ProgramRun Run(long number) => new(-number, new(), Now, 0);
 
-        Assert.Equal(numbers, commits[0].SettledHostCalls);
-        Assert.Equal(numbers, commits.SelectMany(commit => commit.AnsweredHostCalls));
-        Assert.InRange(commits.Max(commit => commit.AnsweredHostCalls.Count), 1, 2048);
-    }
+    private int Count(string rows) => (int)Database.Count($"iridium_{rows}");
 }

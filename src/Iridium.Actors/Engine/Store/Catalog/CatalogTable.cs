@@ -28,7 +28,7 @@ internal static class CatalogTable
             p.parent_sender, p.old_calls, {PauseTable.OfProgram} AS pause,
             {DeploymentStates.Of($"p.tenant", $"o.deployment")} AS deployment_state,
             (SELECT COUNT(*) {RunRepairs.FailedOf($"p.instance")}) AS open_failures,
-            {RunRepairs.Columns}
+            {RunRepairs.Columns}, {CommitPage.AreLeft} AS has_surplus
             """;
 
     /// <summary>
@@ -197,6 +197,7 @@ internal static class CatalogTable
         {
             OpenFailures = row.Long("open_failures"),
             Failures = RunRepairs.Read(row),
+            HasSurplus = row.Bool("has_surplus"),
             ImportedSender = row.LongOrNull("sender"),
             PreviousDeletion = row.Long("previous_deletion"),
             StartedBy = row.LongOrNull("started_by") ?? 0,

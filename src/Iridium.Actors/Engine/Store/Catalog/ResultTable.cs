@@ -68,6 +68,7 @@ internal sealed class ResultTable(SqlDatabase database)
     )
     {
         long instance = program.Instance;
+        await CommitPage.FinishAsync(database, program).ConfigureAwait(false);
         SqlQuery<StoredResult>?[] queries = await database
             .ReadAsync(program.Id.Tenant, QueryAsync, subject: keys)
             .ConfigureAwait(false);

@@ -174,6 +174,8 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
                 PackedInstanceTable.Write(transaction, commit.Commit);
             else
                 WriteData(commit);
+            if (commit.Surplus is not [])
+                CommitPage.StoreSurplus(transaction, commit, options);
             if (commit.Snapshot is { } snapshot)
                 prunings.Add(WriteSnapshot(commit, snapshot));
         }
@@ -201,23 +203,30 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             ShortRunTable.Exclude(transaction, commit.Program);
         if (commit is { Kind: CommitKind.Create, Program.Parent: { } parent })
             Deletions.RenewIfDeleted(transaction, pending.Instance, parent);
+        WriteData(transaction, pending.FirstPage, options);
+    }
+
+    /// <summary>Writes the rows that a commit or one of its pages names.</summary>
+    public static void WriteData(SqlTransaction transaction, ProgramCommit commit, StoreOptions options)
+    {
+        long instance = commit.Program.Instance;
         if (commit.Output.Count > 0)
             OutputTable.Append(transaction, commit, options.MaxOutputCharacters);
         if (commit.ReopenedCall is { } reopened)
-            ResultTable.Delete(transaction, pending.Instance, reopened);
+            ResultTable.Delete(transaction, instance, reopened);
         foreach (StoredResult result in commit.Results)
-            ResultTable.Put(transaction, pending.Instance, result);
+            ResultTable.Put(transaction, instance, result);
         if (commit.Labels is { } labels)
-            LabelTable.Replace(transaction, pending.Instance, labels.Before, labels.After);
+            LabelTable.Replace(transaction, instance, labels.Before, labels.After);
         if (commit is { Labels: not null, State: null })
-            CatalogTable.SetLabels(transaction, pending.Instance, commit.Labels);
+            CatalogTable.SetLabels(transaction, instance, commit.Labels);
         foreach (FailureOccurrence failure in commit.Failures)
-            FailureInbox.Append(transaction, pending.Instance, failure);
+            FailureInbox.Append(transaction, instance, failure);
         // Whoever cancels an event also locks its row before its run.
         RunTable.EndRedeliveredSends(transaction, commit, options.HistoryRetention);
         if (commit.AcceptedEvents.Count > 0)
             InboxTable.Accept(transaction, commit);
-        RunTable.Write(transaction, pending, options.HistoryRetention);
+        RunTable.Write(transaction, commit, options.HistoryRetention);
         if (commit.SettledHostCalls.Count > 0)
         {
             PendingCallTable.Settle(transaction, commit, options);
@@ -286,7 +295,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
                 pending.WokenNotices = transaction.AddIndependent(
                     Notices.Waking(TenantTable.IdOf(tenant), commit.Program.Id.Name).All
                 );
-            else
+            else if (pending.Surplus is [])
                 Closure.Of(commit, options.HistoryRetention)?.Begin(transaction, pending);
         }
     }

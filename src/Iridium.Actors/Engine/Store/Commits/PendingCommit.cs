@@ -16,7 +16,7 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
     public PendingCommit(ProgramCommit commit)
         : base(TaskCreationOptions.RunContinuationsAsynchronously)
     {
-        Commit = commit;
+        Commit = FirstPage = commit;
         if (commit.Kind == CommitKind.Create || commit.OriginBlobs is not null)
             Origin = OriginKey.Of(commit.Program) with
             {
@@ -44,9 +44,17 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
         Bytes += HistoryBytes + commit.Runs.Sum(run => (long)(run.Call?.Length ?? 0));
         if (commit.OriginBlobs is { } blobs)
             Bytes += blobs.Sum(blob => (long)blob.Length);
+        bool isLarge = commit.Packing is null && FairQueue.CostOf(Rows, Bytes) > TransactionSize.Page;
+        if (isLarge && CommitPage.Divide(commit) is [var first, _, ..] pages)
+            (FirstPage, Surplus) = (first.In(commit), pages[1..]);
     }
 
     public ProgramCommit Commit { get; }
+
+    /// <summary>The commit without the rows of its <see cref="Surplus"/>.</summary>
+    public ProgramCommit FirstPage { get; }
+
+    public CommitPage[] Surplus { get; } = [];
 
     /// <summary>The origin that it gives to the program; null if the program keeps its origin.</summary>
     public OriginKey? Origin { get; }
@@ -62,12 +70,12 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
     public long Rows =>
         4
         + Commit.PromotedRows
-        + Commit.Output.Count
-        + Commit.Results.Count
-        + Commit.Failures.Count
-        + Commit.CallWatches.Count
-        + 2 * (Commit.Runs.Count + Commit.AcceptedEvents.Count + Commit.SettledHostCalls.Count)
-        + Commit.Runs.Sum(run => (long)(run.CallBytes >>> 10))
+        + FirstPage.Output.Count
+        + FirstPage.Results.Count
+        + FirstPage.Failures.Count
+        + FirstPage.CallWatches.Count
+        + 2 * (FirstPage.Runs.Count + FirstPage.AcceptedEvents.Count + FirstPage.SettledHostCalls.Count)
+        + FirstPage.Runs.Sum(run => (long)(run.CallBytes >>> 10))
         + Math.Min(Snapshot?.SequenceNr ?? 0, TransactionSize.PageRows)
         + (RunTable.Prunes(Commit) ? RunTable.MaxPerProgram + TransactionSize.PageRows : 0)
         + (IsPacked || Closure.Of(Commit, retention: default) is null ? 0 : 4 * RowChange.FewRows)

@@ -59,6 +59,9 @@ internal sealed record Closure(ForcedEnd Ending = ForcedEnd.None, string? Reason
 
     public bool WakesCallers { get; init; }
 
+    /// <summary>The offsets that delimit each <see cref="CommitPage"/> that is left. Those go first.</summary>
+    public int[] PageBounds { get; init; } = [];
+
     private SqlText Time => SqlText.If(At is null, Db.Now, $"{At}");
 
     /// <returns>Null if the commit changes only the rows that it names.</returns>
@@ -123,6 +126,11 @@ internal sealed record Closure(ForcedEnd Ending = ForcedEnd.None, string? Reason
     /// <summary>Does a page of a locked program's stored closure, and finishes that if nothing is left.</summary>
     public async ValueTask ContinueAsync(SqlTransaction transaction, LockedProgram program)
     {
+        if (PageBounds.Length > 1)
+        {
+            await CommitPage.WriteNextAsync(transaction, program.Record, this);
+            return;
+        }
         foreach (RowChange change in ChangesOf(program.Record))
         {
             // A page can miss a row that another transaction is changing, so its size proves nothing.

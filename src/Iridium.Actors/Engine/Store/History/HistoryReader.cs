@@ -111,7 +111,8 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
     {
         long instance = program.Instance;
         SqlText ends = $"""
-            SELECT {HistoryTables.Proven} AS proven, {OutputTable.End} AS output_end
+            SELECT {HistoryTables.Proven} AS proven, {OutputTable.End} AS output_end,
+                {CommitPage.AreLeft} AS has_surplus
             FROM iridium_program p WHERE instance = {instance}
             """;
         var pages = new HistoryPages(database, program.Id.Tenant, instance)
@@ -119,13 +120,16 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
             OfSnapshots = ofSnapshots,
             OfEntries = ofEntries,
         };
-        List<(long, long)> found = await pages.ReadAsync(ReadEnds, operation).ConfigureAwait(false);
-        return found is [var (proven, outputEnd)]
-            ? (new HistoryCheck(instance, pages.Snapshots, pages.Entries, Math.Max(proven, known)), outputEnd)
-            : null;
+        var found = await pages.ReadAsync(ReadEnds, operation).ConfigureAwait(false);
+        if (found is not [var (proven, outputEnd, hasSurplus)])
+            return null;
+        // The previous owner can have committed since the row was read. Without its results, calls would run again.
+        return await CommitPage.FinishAsync(database, program with { HasSurplus = hasSurplus }).ConfigureAwait(false)
+            ? await ReadAsync(program, ofSnapshots, ofEntries, known, operation).ConfigureAwait(false)
+            : (new HistoryCheck(instance, pages.Snapshots, pages.Entries, Math.Max(proven, known)), outputEnd);
 
-        ValueTask<List<(long, long)>> ReadEnds(SqlTransaction transaction) =>
-            new(transaction.Add(ends, row => (row.Long("proven"), row.Long("output_end"))).Rows);
+        ValueTask<List<(long, long, bool)>> ReadEnds(SqlTransaction read) =>
+            new(read.Add(ends, row => (row.Long("proven"), row.Long("output_end"), row.Bool("has_surplus"))).Rows);
     }
 
     private static InvalidDataException Unrecoverable(long instance, HistoryCheck check) =>

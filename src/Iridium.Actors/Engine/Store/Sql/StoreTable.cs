@@ -87,6 +87,7 @@ internal sealed partial record StoreTable(string Name, string Size)
             IsPartOfProgram = true,
             History = ("@handled_at IS NOT NULL", "@handled_at"),
         },
+        new("iridium_surplus", "64 + #data") { IsPartOfProgram = true },
         new("iridium_label", "130 + 3 * #term + 2 * #name") { IsPartOfProgram = true },
         new(
             "iridium_pending",

@@ -438,6 +438,15 @@ CREATE TABLE iridium_snapshot (
     -- Erasure deletes data.
 );
 
+-- The pages of a program's latest commit that its closure writes.
+CREATE TABLE iridium_surplus (
+    tenant BIGINT NOT NULL,
+    instance BIGINT NOT NULL,
+    data BYTEA NOT NULL,
+    PRIMARY KEY (tenant, instance)
+    -- Erasure deletes data.
+);
+
 -- What programs have printed.
 CREATE TABLE iridium_output (
     tenant BIGINT NOT NULL,

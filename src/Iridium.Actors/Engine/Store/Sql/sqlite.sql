@@ -411,6 +411,14 @@ CREATE TABLE iridium_snapshot (
     PRIMARY KEY (tenant, instance, sequence)
 );
 
+-- The pages of a program's latest commit that its closure writes.
+CREATE TABLE iridium_surplus (
+    tenant INTEGER NOT NULL,
+    instance INTEGER NOT NULL,
+    data BLOB NOT NULL,
+    PRIMARY KEY (tenant, instance)
+);
+
 -- What programs have printed.
 CREATE TABLE iridium_output (
     tenant INTEGER NOT NULL,
