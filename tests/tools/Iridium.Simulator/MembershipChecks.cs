@@ -72,10 +72,11 @@ internal sealed class MembershipChecks(Simulation world)
         if (!AreFaultsSurvivable || isExcused || world.HasNodeCutOff)
             return;
         // When the end that stayed is lost too, both return, and the link can cost another. If it only loses its
-        // lease, the other end can return meanwhile, and they have changed places.
+        // lease in a delay, the other end can return meanwhile, and they have changed places.
+        bool mayHaveLapsed = !hadLease && _delays.Count > 0;
         Cut? link = _links.Keys.FirstOrDefault(one =>
             one.Ends.Contains(node.Alias)
-            && (_links[one] is not (_, var stayed) || stayed.Process.HasEnded || (stayed == node && !hadLease))
+            && (_links[one] is not (_, var stayed) || stayed.Process.HasEnded || (stayed == node && mayHaveLapsed))
         );
         world.Log.Check(
             link is not null,
