@@ -262,8 +262,8 @@ internal sealed class BatchTable(SqlDatabase database)
         );
     }
 
-    /// <summary>Cancels a page of the events of programs that a job deletes, and adds them to its count.</summary>
-    /// <returns>False if there may be more.</returns>
+    /// <summary>Deletes a page of a job's programs, and adds their cancelled events to its count.</summary>
+    /// <returns>The programs that are deleted, or whose deletion has begun.</returns>
     private static async ValueTask<List<LockedProgram>> DeleteAsync(
         SqlTransaction transaction,
         JobRecord job,

@@ -165,6 +165,24 @@ public sealed class LargeTenantTests : StoreTest
     }
 
     [Fact]
+    public async Task A_summary_counts_all_programs_although_each_waits_at_another_line()
+    {
+        await CreateAsync("app/a", of: await DeployAsync("app"));
+        AddUsedVersions(1);
+        AddPrograms("'n' || i", "i + 2000000", Many);
+        const string Place = "'a.py:' || CASE WHEN instance > 2000003 THEN instance ELSE 7 END";
+        string bytes = TestStore.IsPostgreSql ? $"convert_to({Place}, 'UTF8')" : $"CAST({Place} AS BLOB)";
+        Database.Execute($"UPDATE iridium_program SET status = 'waiting', waits_at = {bytes} WHERE name LIKE 'app/n%'");
+
+        var (statuses, lines) = await Store.Database.ReadAsync(Tenant, read =>
+            CatalogSummary.ReadAsync(read, Tenant, new())
+        );
+
+        Assert.Equal(Many, statuses.Where(one => one.Status == ProgramStatus.Waiting).Sum(one => one.Count));
+        Assert.Equal(3, lines.Single(one => one.WaitingAt.Line == 7).Count);
+    }
+
+    [Fact]
     public async Task A_list_reads_one_page_although_each_version_has_one()
     {
         await CreateAsync("app/a", of: await DeployAsync("app"));

@@ -10,6 +10,7 @@ internal static class CatalogSummary
 
     /// <param name="query">Its status must not be set.</param>
     /// <returns>Counts that are to be added up. A status can occur several times, and be negative.</returns>
+    /// <remarks>Only the most frequent lines are read, because each program can wait at another.</remarks>
     public static async ValueTask<(List<StatusCount> Statuses, List<LineCount> Lines)> ReadAsync(
         SqlTransaction transaction,
         string tenant,
@@ -20,30 +21,31 @@ internal static class CatalogSummary
             return ([], []);
         bool hasPause = await PauseTable.HasAnyAsync(transaction, tenant);
         string? narrow = new CatalogFilter(query).NarrowIndex;
-        SqlQuery<Group> placed = GroupRows(new CatalogFilter(query), narrow ?? "waiting");
+        SqlQuery<LineCount> lines = transaction.Add(
+            $"""
+            SELECT p.waits_at, COUNT(*) AS programs {Passive($"p.waits_at IS NOT NULL", narrow ?? "waiting")}
+            GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT {TransactionSize.PageRows:literal}
+            """,
+            row => new LineCount(StoredStatus.ReadPlace(row.Bytes("waits_at"))!, row.Long("programs"))
+        );
         // Counting a range of an index is several times faster than grouping its rows.
-        (ProgramStatus Status, SqlQuery<long> Rows)[] ranges = narrow is null
-            ?
-            [
-                .. StoredStatus
-                    .Matching(query)
-                    .Where(stored => stored != Active)
-                    .Select(stored => (stored, Count(stored))),
-            ]
-            : [];
+        List<StatusCount> grouped = narrow is null ? [] : ByStatus($"TRUE", narrow);
+        (ProgramStatus Status, SqlQuery<long> Rows)[] ranges =
+        [
+            .. StoredStatus
+                .Matching(query)
+                .Where(stored => narrow is null && stored != Active)
+                .Select(stored => (stored, Count(stored))),
+        ];
         SqlText isSuspended = $"{PauseTable.OfProgram} IS NOT NULL AND {StoredStatus.CanRun("p")}";
-        List<Group> suspended = hasPause
-            ? GroupRows(new CatalogFilter(query).Where(isSuspended), narrow ?? "origin").Rows
-            : [];
+        List<StatusCount> suspended = hasPause ? ByStatus(isSuspended, narrow ?? "origin") : [];
         await transaction.FlushAsync();
-        IEnumerable<Group> all = narrow is null
-            ? ranges.Select(range => new Group(null, range.Status, range.Rows.Rows[0]))
-            : placed.Rows;
-        IEnumerable<StatusCount> statuses = all.Concat(suspended.Select(Negate))
-            .Select(group => new StatusCount(StoredStatus.Described(group.Status), group.Count))
+        IEnumerable<StatusCount> statuses = ranges
+            .Select(range => new StatusCount(StoredStatus.Described(range.Status), range.Rows.Rows[0]))
+            .Concat(grouped)
+            .Concat(suspended.Select(group => group with { Count = -group.Count }))
             .Concat(suspended.Select(group => new StatusCount(ProgramStatus.Suspended, group.Count)));
-        IEnumerable<Group> atLines = placed.Rows.Where(group => group.Place is { Line: > 0 });
-        return ([.. statuses], [.. atLines.Select(group => new LineCount(group.Place!, group.Count))]);
+        return ([.. statuses], [.. lines.Rows.Where(line => line.WaitingAt is { Line: > 0 })]);
 
         SqlQuery<long> Count(ProgramStatus stored)
         {
@@ -51,30 +53,23 @@ internal static class CatalogSummary
             return transaction.Add<long>($"SELECT COUNT(*) {filter.Rows("origin")}");
         }
 
-        SqlQuery<Group> GroupRows(CatalogFilter filter, string index)
-        {
-            if (index == "waiting")
-                filter.Where($"p.waits_at IS NOT NULL");
-            // Without a narrow index the ranges have the statuses, and the rows of one line are adjacent.
-            bool isByLine = narrow is null && index == "waiting";
-            SqlText status = SqlText.Raw(isByLine ? "MIN(p.status)" : "p.status");
-            SqlText groups = SqlText.Raw(isByLine ? "1" : "1, 2");
-            SqlText rows = Restrict(filter, index).Where($"{Db.Unindexed("p.status")} <> 'running'").Rows(index);
-            return transaction.Add(
-                $"SELECT p.waits_at, {status} AS status, COUNT(*) AS programs {rows} GROUP BY {groups}",
-                row => new Group(
-                    StoredStatus.ReadPlace(row.BytesOrNull("waits_at")),
-                    row.Named<ProgramStatus>("status"),
-                    row.Long("programs")
+        List<StatusCount> ByStatus(SqlText condition, string index) =>
+            transaction
+                .Add(
+                    $"SELECT p.status, COUNT(*) AS programs {Passive(condition, index)} GROUP BY 1",
+                    row => new StatusCount(
+                        StoredStatus.Described(row.Named<ProgramStatus>("status")),
+                        row.Long("programs")
+                    )
                 )
-            );
-        }
+                .Rows;
+
+        SqlText Passive(SqlText condition, string index) =>
+            Restrict(new CatalogFilter(query).Where(condition), index)
+                .Where($"{Db.Unindexed("p.status")} <> 'running'")
+                .Rows(index);
 
         CatalogFilter Restrict(CatalogFilter filter, string index) =>
             CatalogQueries.RestrictToOrigins(filter, tenant, query, index);
     }
-
-    private static Group Negate(Group group) => group with { Count = -group.Count };
-
-    private sealed record Group(SourceLocation? Place, ProgramStatus Status, long Count);
 }
