@@ -49,7 +49,7 @@ public sealed class ProgramRuntimeTests
         Invoke send = RuntimeDriver.Invocation("note") with { Mode = CallMode.OneWay };
         DrivenRequest[] sends = [.. Enumerable.Range(0, 12_001).Select(_ => _driver.Submit("a", send))];
         _driver.Run();
-        Assert.Null(sends[^1].Response);
+        Assert.IsType<Accepted>(sends[^1].Response);
 
         _driver.IsTimeFrozen = false;
         _driver.Run(until: () => call.Response is not null);
