@@ -150,6 +150,7 @@ internal sealed class ImportTable(SqlDatabase database)
         long locked = await transaction.FindAsync<long>(upsert);
         // This waits for the creations in flight, so the next statements see their programs.
         TenantTable.ExcludeCreations(transaction, locked);
+        await DeletionJobs.RequireNoneAsync(transaction, tenant);
         SqlText claim = $"UPDATE iridium_tenant SET is_importing = TRUE WHERE id = {locked} AND NOT is_importing";
         if (await transaction.ExecuteAsync(claim) == 0)
             return null;

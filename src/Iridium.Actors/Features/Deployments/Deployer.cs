@@ -134,6 +134,10 @@ internal sealed class Deployer(
 
     public async Task<Deployment> DeployAsync(Candidate candidate)
     {
+        // An unchanged deploy writes nothing, but must not report a version that is being deleted either.
+        await store
+            .Database.ReadAsync(tenant, read => DeletionJobs.RequireNoneAsync(read, tenant, name))
+            .ConfigureAwait(false);
         if (candidate.IsUnchanged)
             return await ConfirmAsync(candidate.Current!).ConfigureAwait(false);
         DeploymentPlan? plan = null;

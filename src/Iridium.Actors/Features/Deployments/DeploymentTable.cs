@@ -63,6 +63,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
             if (locked is not { } tenant)
                 return false;
             await ImportTable.RequireNoneAsync(transaction, deployment.Tenant);
+            await DeletionJobs.RequireNoneAsync(transaction, deployment.Tenant, name);
             if (version == 1 && await DeploymentNames.IsTakenAsync(transaction, tenant, name))
                 return false;
             SqlText versions = $"FROM iridium_deployment WHERE tenant = {tenant} AND name = {name}";

@@ -64,7 +64,7 @@ internal sealed class DeploymentStates(SqlDatabase database)
 
     /// <summary>Changes a state, unless that is no longer the one which the caller has seen.</summary>
     /// <returns>False also if the deployment has been deleted, or is still being disabled.</returns>
-    /// <exception cref="ProgramSuspendedException">The tenant has been moved.</exception>
+    /// <exception cref="ProgramSuspendedException">The tenant has been moved, or a deletion has begun.</exception>
     public Task<bool> TrySetAsync(DeploymentRecord seen, DeploymentState state, DateTimeOffset now) =>
         database.WriteAsync(seen.Tenant, "suspend", async transaction =>
         {
@@ -74,6 +74,7 @@ internal sealed class DeploymentStates(SqlDatabase database)
                 throw new ProgramSuspendedException(
                     $"Tenant {seen.Tenant} has been moved. Change the state of '{seen.Name}' where it runs now."
                 );
+            await DeletionJobs.RequireNoneAsync(transaction, seen.Tenant, seen.Name);
             List<DeploymentState> current = await transaction.QueryAsync(
                 $"""
                 SELECT {Of($"d.tenant", $"d.name")} AS deployment_state FROM iridium_deployment d

@@ -197,25 +197,8 @@ public sealed class LargeTenantTests : StoreTest
     [InlineData("tenant")]
     public async Task A_job_finishes_an_interrupted_deletion_and_spares_a_successor(string scope)
     {
-        const int Count = 2100;
         await CreateAsync("app/a", of: await DeployAsync("app"));
-        AddUsedVersions(Count);
-        int hidden = scope == "tenant" ? 2050 : 300;
-        Database.Execute(
-            TestStore.IsPostgreSql
-                ? $"""
-                CREATE FUNCTION crash() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE EXCEPTION ''crash''; END';
-                CREATE TRIGGER crash BEFORE UPDATE ON iridium_origin FOR EACH ROW WHEN (NEW.version = {hidden})
-                EXECUTE FUNCTION crash()
-                """
-                : $"""
-                CREATE TRIGGER crash BEFORE UPDATE ON iridium_origin WHEN NEW.version = {hidden}
-                BEGIN SELECT RAISE(ABORT, 'crash'); END
-                """
-        );
-        await Assert.ThrowsAnyAsync<Exception>(() => StartDeletionAsync(scope));
-        Database.Execute(TestStore.IsPostgreSql ? "DROP FUNCTION crash CASCADE" : "DROP TRIGGER crash");
-        JobRecord job = Assert.Single(await Store.Jobs.ListRunningAsync());
+        JobRecord job = await InterruptDeletionAsync(scope);
 
         await Store.DeletionJobs.StepAsync(job, 1, Now);
         ProgramRecord successor = await CreateAsync("app/b", of: await DeployAsync("app"));
@@ -223,6 +206,83 @@ public sealed class LargeTenantTests : StoreTest
 
         await CommitAsync(Append(successor, 2));
         Assert.Equal((1, 1), (Database.Count("iridium_program"), Database.Count("iridium_deployment")));
+    }
+
+    [Theory]
+    [InlineData("deployment")]
+    [InlineData("tenant")]
+    public async Task An_interrupted_deletion_refuses_the_changes_that_it_would_undo(string scope)
+    {
+        DeploymentRecord first = await DeployAsync("app");
+        await CreateAsync("app/a", of: first);
+        JobRecord job = await InterruptDeletionAsync(scope);
+        DeploymentRecord latest = (await Store.Deployments.FindAsync(Tenant, "app"))!;
+        Func<Task>[] ofDeployment =
+        [
+            () => Store.Deployments.AddAsync(first with { Version = latest.Version + 1 }),
+            () => Store.States.TrySetAsync(latest, DeploymentState.Active, Now),
+        ];
+        Func<Task>[] ofTenant =
+        [
+            () => DeployAsync("other"),
+            () => AddTokenAsync("late"),
+            () => AddWebhookAsync("late"),
+            () => Store.Tenants.UpdateAsync(Tenant, new TenantChange { IsSuspended = false }),
+            () => new ImportTable(Store.Database).BeginAsync(1, Tenant, default),
+        ];
+
+        await Assert.AllAsync(scope == "tenant" ? ofDeployment.Concat(ofTenant) : ofDeployment, change =>
+            Assert.ThrowsAsync<ProgramSuspendedException>(change)
+        );
+
+        if (scope == "tenant")
+            await Store.DeletionJobs.StepAsync(job, 1, Now);
+        foreach (Func<Task> change in ofTenant.SkipLast(1))
+            await change();
+    }
+
+    [Theory]
+    [InlineData(DeploymentState.Active, DeploymentState.Paused)]
+    [InlineData(DeploymentState.Disabled, DeploymentState.Disabled)]
+    public async Task A_deployment_does_not_run_between_the_pages_of_its_deletion(
+        DeploymentState before,
+        DeploymentState between
+    )
+    {
+        DeploymentRecord first = await DeployAsync("app");
+        await CreateAsync("app/a", of: first);
+        Assert.True(await Store.States.TrySetAsync(first, before, Now));
+
+        JobRecord job = await InterruptDeletionAsync("deployment");
+
+        Assert.Equal(between, (await Store.Deployments.FindAsync(Tenant, "app"))!.State);
+        await Store.DeletionJobs.StepAsync(job, 1, Now);
+        AssertEmpty("pause");
+    }
+
+    [Fact]
+    public async Task The_first_page_of_a_deletion_ends_access_to_its_tenant()
+    {
+        await CreateAsync("app/a", of: await DeployAsync("app"));
+        await AddTokenAsync("early");
+        await AddWebhookAsync("early");
+
+        await InterruptDeletionAsync("tenant");
+
+        AssertEmpty("token WHERE state = 'active'", "webhook");
+    }
+
+    [Fact]
+    public async Task A_list_by_status_finds_the_programs_of_many_versions_in_order()
+    {
+        await CreateAsync("app/a", of: await DeployAsync("app"));
+        AddUsedVersions(40);
+        Database.Execute("UPDATE iridium_program SET status = 'stalled' WHERE name IN ('app/7', 'app/40', 'app/a')");
+        var query = new ProgramQuery { Deployment = "app", Status = ProgramStatus.Stalled };
+
+        var listed = await Store.Catalog.ListAsync(Tenant, query, 2);
+
+        Assert.Equal(["app/40", "app/7"], listed.Select(program => program.Id.Name));
     }
 
     [Theory, Trait("Category", "Long")]
@@ -306,6 +366,46 @@ public sealed class LargeTenantTests : StoreTest
         scope == "tenant"
             ? Store.DeletionJobs.DeleteTenantAsync(Tenant, null, Now)
             : Store.DeletionJobs.DeleteDeploymentAsync(Tenant, "app", null, Now);
+
+    /// <summary>Adds versions to <c>app</c>, and fails a deletion after it has hidden a page of them.</summary>
+    private async Task<JobRecord> InterruptDeletionAsync(string scope)
+    {
+        AddUsedVersions(2100);
+        int hidden = scope == "tenant" ? 2050 : 300;
+        Database.Execute(
+            TestStore.IsPostgreSql
+                ? $"""
+                CREATE FUNCTION crash() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE EXCEPTION ''crash''; END';
+                CREATE TRIGGER crash BEFORE UPDATE ON iridium_origin FOR EACH ROW WHEN (NEW.version = {hidden})
+                EXECUTE FUNCTION crash()
+                """
+                : $"""
+                CREATE TRIGGER crash BEFORE UPDATE ON iridium_origin WHEN NEW.version = {hidden}
+                BEGIN SELECT RAISE(ABORT, 'crash'); END
+                """
+        );
+        await Assert.ThrowsAnyAsync<Exception>(() => StartDeletionAsync(scope));
+        Database.Execute(TestStore.IsPostgreSql ? "DROP FUNCTION crash CASCADE" : "DROP TRIGGER crash");
+        return Assert.Single(await Store.Jobs.ListRunningAsync());
+    }
+
+    private Task AddTokenAsync(string id)
+    {
+        var token = new AccessToken
+        {
+            Id = id,
+            Name = id,
+            Roles = (IridiumRoles)1,
+            Tenant = Tenant,
+            CreatedAt = Now,
+            ExpiresAt = null,
+            IsRevoked = false,
+        };
+        return Store.Tokens.AddAsync(new(token, [1]));
+    }
+
+    private Task AddWebhookAsync(string name) =>
+        Store.Webhooks.SetAsync(Tenant, name, _ => new(Tenant, name, $"/{name}", "none", Now), maxBytes: null);
 
     private void AddUsedVersions(int count)
     {

@@ -91,19 +91,17 @@ internal sealed class CatalogQueries(SqlDatabase database)
         if (query is { Order: not ProgramOrder.Name, Status: null or StoredStatus.Passivated })
             narrow ??= "created";
         if (origins?.Count > MaxOrigins)
-            narrow ??= "name";
+            narrow ??= statuses.Contains(ProgramStatus.Idle) ? "name" : "origin";
         if (narrow is not null)
         {
+            SqlText column = SqlText.If(narrow == "origin", $"p.status", Db.Unindexed("p.status"));
             IEnumerable<CatalogFilter> ranges =
                 origins?.Count > MaxOrigins ? [RestrictToOrigins(new CatalogFilter(query), tenant, query, narrow)]
                 : narrow == "rejection" ? origins!.Select(OfOrigin)
                 : origins is null ? [OfTenant()]
                 : [OfTenant().Where($"+p.origin IN {origins.ToArray()}")];
             foreach (CatalogFilter range in ranges)
-                AddPage(
-                    hasStatus ? range.Where($"{Db.Unindexed("p.status")} IN {StoredName.List(statuses)}") : range,
-                    narrow
-                );
+                AddPage(hasStatus ? range.Where($"{column} IN {StoredName.List(statuses)}") : range, narrow);
         }
         else if (origins is not null)
         {

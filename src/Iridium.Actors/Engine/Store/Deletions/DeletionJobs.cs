@@ -10,10 +10,10 @@ using Iridium.Actors.Features.Tokens;
 
 namespace Iridium.Actors.Engine.Store;
 
-/// <summary>Deletes deployments and tenants: one transaction hides them, and a job then removes their rows.</summary>
+/// <summary>Deletes deployments and tenants: a request hides them, and a job then removes their rows.</summary>
 /// <remarks>
-/// The first transaction does not depend on the number of programs. It marks their origins with the job's id, which
-/// hides the programs and fences their commits, and it takes their names from the origins and the tenant.
+/// Hiding does not depend on the number of programs. It marks their origins with the job's id, a page at a time, which
+/// hides the programs and fences their commits. Its last transaction frees the name.
 /// From then on the job finds its rows only by ids, so it never touches a successor. Every step can be repeated, and
 /// counts the rows that it deletes in the same transaction.
 /// </remarks>
@@ -26,6 +26,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
     /// <remarks>
     /// If one transaction cannot hide everything, the first adds the job, and only the last frees the name. So no
     /// program can commit beside a successor. The request goes on until then, and after a crash the job does.
+    /// Meanwhile a pause keeps a request for a hidden instance from creating an empty one.
     /// </remarks>
     private const string Hiding = "hiding";
 
@@ -69,6 +70,20 @@ internal sealed class DeletionJobs(SqlDatabase database)
         long count = found?.Usage.Programs ?? 0;
         JobRecord job = JobRecord.New(id, JobAction.DeleteTenant, tenant, deployment: null, rate, count, now);
         return await HideAsync(await CountEventsAsync(job).ConfigureAwait(false)).ConfigureAwait(false);
+    }
+
+    /// <summary>Fails a change that an unfinished deletion would undo. The caller has locked the tenant.</summary>
+    /// <remarks>The statement that waits for that lock would not see the job.</remarks>
+    /// <exception cref="ProgramSuspendedException">The tenant or the deployment is being hidden.</exception>
+    public static async ValueTask<bool> RequireNoneAsync(SqlTransaction transaction, string tenant, string? name = null)
+    {
+        SqlText hidden = $"""
+            SELECT COALESCE(deployment, tenant) FROM iridium_job {JobTable.WhereRunning} AND goal = {Hiding}
+                AND tenant = {tenant} AND (kind = 'delete_tenant' OR kind = 'delete_deployment' AND deployment = {name})
+            """;
+        if (await transaction.FindAsync<string>($"{hidden} LIMIT 1") is { } found)
+            throw new ProgramSuspendedException($"'{found}' is being deleted. Repeat this in a moment.");
+        return true;
     }
 
     /// <summary>Does a bounded part of a job's work, and completes the job if none is left.</summary>
@@ -138,7 +153,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
         }
     }
 
-    private static async ValueTask<(bool IsDone, JobRecord? Job)> HideDeploymentAsync(
+    private async ValueTask<(bool IsDone, JobRecord? Job)> HideDeploymentAsync(
         SqlTransaction transaction,
         JobRecord job,
         int? maxJobs
@@ -178,7 +193,11 @@ internal sealed class DeletionJobs(SqlDatabase database)
             || await BatchTable.Erasure(job.Description.Tenant, name).TakePageAsync(transaction);
         await JobTable.RequireRoomAsync(transaction, job, maxJobs);
         if (hasMore)
+        {
+            if (await transaction.FindAsync<bool>($"SELECT {DeploymentStates.Of($"{id}", $"{name}")} IS NULL"))
+                new DeploymentStates(database).Write(transaction, id, name, DeploymentState.Paused);
             return (false, Record(transaction, job, Hiding));
+        }
 
         // This waits for the creations and upgrades in flight, so the next statement sees their origins.
         DeploymentTable.Delete(transaction, id, name);
@@ -207,11 +226,12 @@ internal sealed class DeletionJobs(SqlDatabase database)
             """;
         RowChange[] changes =
         [
+            // Access ends first, because the rest can take many transactions.
+            TokenTable.Revocation(tenant),
+            new("iridium_webhook", SqlText.Empty, $"tenant = {id}"),
             HideOrigins(job, used),
             new("iridium_job", SqlText.Empty, JobTable.IsOwnedBy(tenant)),
-            TokenTable.Revocation(tenant),
             new("iridium_secret", SqlText.Empty, $"tenant = {id}"),
-            new("iridium_webhook", SqlText.Empty, $"tenant = {id}"),
         ];
         foreach (RowChange change in changes)
         {

@@ -124,13 +124,18 @@ internal sealed class TenantTable(SqlDatabase database)
         );
 
     /// <returns>The tenant's id.</returns>
-    public static ValueTask<long> CreateAndLockAsync(SqlTransaction transaction, string tenant) =>
-        transaction.FindAsync<long>(
+    /// <exception cref="ProgramSuspendedException">The tenant is being deleted, and still has its name.</exception>
+    public static async ValueTask<long> CreateAndLockAsync(SqlTransaction transaction, string tenant)
+    {
+        SqlQuery<long> locked = transaction.Add<long>(
             $"""
             INSERT INTO iridium_tenant (name) VALUES ({tenant})
             ON CONFLICT (name) DO UPDATE SET is_provisional = FALSE RETURNING id
             """
         );
+        await DeletionJobs.RequireNoneAsync(transaction, tenant);
+        return locked.Rows[0];
+    }
 
     /// <summary>Adds to a tenant's usage, without waiting for any other transaction.</summary>
     /// <remarks>It takes a row that no other transaction holds, or else a new slot.</remarks>
