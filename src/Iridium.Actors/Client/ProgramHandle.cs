@@ -305,8 +305,8 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
                 $"{id} is an unnamed script, which has no stored data. Terminate it instead."
             );
         (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        ProgramRecord? record = await store.FindWithPackedAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false);
-        if (record is null)
+        Task<ProgramRecord?> finding = store.FindWithPackedAsync(id, finishesCommit: false);
+        if (await finding.WaitAsync(cancellationToken).ConfigureAwait(false) is not { } record)
             return false;
         if (record.Packed is not null)
             return await context

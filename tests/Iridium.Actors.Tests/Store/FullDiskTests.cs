@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Features.Events;
 
 namespace Iridium.Actors.Tests.Store;
 
@@ -52,6 +53,33 @@ public sealed class FullDiskTests : IDisposable
             Assert.True(await delete().WaitAsync(TestNode.Patience));
             Assert.Equal(++calls, await survivor.Call<int>("keep", ""));
         }
+    }
+
+    [MountFact]
+    public async Task A_commit_that_has_no_room_for_its_surplus_keeps_no_program_from_being_deleted()
+    {
+        await using TestNode node = await TestNode.StartAsync(Path.Combine(_disk, "programs.db"));
+        ProgramHandle other = await node.DeployAsync("other", Source);
+        ProgramHandle large = await node.DeployAsync("large", Source);
+        await other.Call("keep", "");
+        await large.Call("keep", "");
+        ProgramStore store = node.Services.Session.Store!;
+        ProgramRecord record = (await store.FindProgramAsync(large.Id))!;
+        StoredResult[] results =
+        [
+            .. Enumerable
+                .Range(0, 200_000)
+                .Select(key => new StoredResult($"{key}", DateTimeOffset.MaxValue.AddYears(-1), new byte[1])),
+        ];
+        await store.Writer.CommitAsync(new(record, CommitKind.Append) { Results = results });
+        await FillAsync(store);
+        await Assert.ThrowsAsync<StoreUnavailableException>(() => store.FindProgramAsync(large.Id));
+
+        Assert.True(await other.DeleteAsync());
+        await new SubjectEraser(store.Database, large.Id.Tenant, "any").PurgeAsync();
+        Assert.True(await large.DeleteAsync());
+
+        Assert.Null(await store.FindProgramAsync(large.Id));
     }
 
     private static bool Mount(string folder) => Run("mount", "-t", "tmpfs", "-o", "size=48m", "tmpfs", folder);

@@ -172,20 +172,21 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
     }
 
     /// <remarks>It promotes a short run and finishes a commit, so the caller finds all rows of the program.</remarks>
-    public async Task<ProgramRecord?> FindProgramAsync(ProgramId id)
+    public async Task<ProgramRecord?> FindProgramAsync(ProgramId id, bool finishesCommit = true)
     {
         await ShortRuns.PromoteAsync(id).ConfigureAwait(false);
         ProgramRecord? found;
         do found = await database
             .FindAsync(id.Tenant, CatalogTable.ByName(id), row => CatalogTable.Read(row, id.Tenant))
             .ConfigureAwait(false);
-        while (await CommitPage.FinishAsync(database, found).ConfigureAwait(false));
+        while (finishesCommit && await CommitPage.FinishAsync(database, found).ConfigureAwait(false));
         return found;
     }
 
     /// <summary>Also finds an instance that is <see cref="ProgramRecord.Packed"/>, for those who only read.</summary>
-    public async Task<ProgramRecord?> FindWithPackedAsync(ProgramId id) =>
-        await FindProgramAsync(id).ConfigureAwait(false) ?? await PackedInstances.FindAsync(id).ConfigureAwait(false);
+    public async Task<ProgramRecord?> FindWithPackedAsync(ProgramId id, bool finishesCommit = true) =>
+        await FindProgramAsync(id, finishesCommit).ConfigureAwait(false)
+        ?? await PackedInstances.FindAsync(id).ConfigureAwait(false);
 
     /// <summary>Returns the key that seals links. The first node that needs it makes it.</summary>
     public async Task<byte[]> GetLinkKeyAsync()

@@ -47,6 +47,9 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
     /// <remarks>The runs of a wide event stay until it is gone, or a redelivery could repeat them.</remarks>
     public async Task<(int Events, bool HasMore)> ErasePageAsync()
     {
+        // A crash can leave a send to the subject in the surplus of any program.
+        if (_targets is null)
+            await new Deletions(database).FinishClosuresAsync(tenant).ConfigureAwait(false);
         _targets ??= await ListTargetsAsync().ConfigureAwait(false);
         (int Events, bool HasMore) erased = await database.DeleteAsync(tenant, ErasePageAsync).ConfigureAwait(false);
         erased.HasMore = erased.HasMore || TryPassTargets();

@@ -121,14 +121,15 @@ internal sealed class DeploymentStates(SqlDatabase database)
     {
         if (await database.DeleteAsync(account, write => CancelEventsAsync(write, pause)).ConfigureAwait(false))
             return true;
-        SqlText origins =
-            $"SELECT id FROM iridium_origin WHERE tenant = {pause.Tenant} AND deployment = {pause.Deployment}";
-        if (await new Deletions(database).ContinueClosureAsync(account, $"origin IN ({origins})").ConfigureAwait(false))
+        if (await new Deletions(database).ContinueClosureAsync(account, IsOf(pause)).ConfigureAwait(false))
             return true;
         SqlText shortRuns = ShortRunTable.Of($"{pause.Tenant}", pause.Deployment);
         await new ShortRunTable(database).PromoteAsync(account, shortRuns).ConfigureAwait(false);
         return await database.DeleteAsync(account, write => EndProgramsAsync(write, pause, now)).ConfigureAwait(false);
     }
+
+    private static SqlText IsOf(StoredPause pause) =>
+        $"origin IN (SELECT id FROM iridium_origin WHERE tenant = {pause.Tenant} AND deployment = {pause.Deployment})";
 
     /// <summary>A slow node must not end what the deployment has started since it was activated again.</summary>
     private static ValueTask<bool> ExistsAsync(SqlTransaction transaction, StoredPause pause) =>
@@ -144,6 +145,9 @@ internal sealed class DeploymentStates(SqlDatabase database)
     /// <summary>Dismisses a page of the failed runs that have outlived their instances, or else finishes.</summary>
     private static async ValueTask<bool> DismissEndedAsync(SqlTransaction transaction, StoredPause pause)
     {
+        // A program that has just ended can have failed runs in its surplus.
+        if (await transaction.FindAsync<long?>($"{Closure.Stored(IsOf(pause))} LIMIT 1") is not null)
+            return true;
         List<long> page = await transaction.QueryAsync<long>(
             $"""
             SELECT p.instance FROM iridium_run r {RunTable.IndexOfStatuses(
@@ -170,7 +174,7 @@ internal sealed class DeploymentStates(SqlDatabase database)
         return true;
     }
 
-    private async ValueTask<bool> EndProgramsAsync(SqlTransaction transaction, StoredPause pause, DateTimeOffset now)
+    public async ValueTask<bool> EndProgramsAsync(SqlTransaction transaction, StoredPause pause, DateTimeOffset now)
     {
         List<long> page = await transaction.QueryAsync<long>(
             $"""

@@ -45,7 +45,8 @@ internal sealed class PendingCallTable(SqlDatabase database)
     private static readonly SqlText Select = $"""
         SELECT c.instance, c.number, c.id, c.is_settled, c.kind, c.status, c.function, c.arguments, c.description,
             c.created_at, c.expires_at, c.call_key, c.decided_by, c.decided_at, c.message,
-            t.name AS tenant, p.name AS program, p.status AS program_status, {PauseTable.OfProgram} AS pause {From}
+            t.name AS tenant, p.name AS program, p.status AS program_status, {PauseTable.OfProgram} AS pause,
+            {CommitPage.AreLeft} AS has_surplus {From}
         """;
 
     /// <summary>Closes the rows of host calls that a program no longer waits for, within its commit.</summary>
@@ -190,18 +191,29 @@ internal sealed class PendingCallTable(SqlDatabase database)
 
     /// <summary>Returns the pending calls of one host call.</summary>
     public Task<IReadOnlyList<StoredPendingCall>> FindAsync(ProgramRecord program, long number, DateTimeOffset now) =>
-        database.QueryAsync(
+        QueryAsync(
             program.Id.Tenant,
             $"{Select} AND {OfProgram(program.Instance)} AND c.number = {number} AND c.kind <> 'start'",
-            row => Read(row, now)
+            now
         );
 
-    public Task<StoredPendingCall?> FindAsync(string tenant, string id, DateTimeOffset now) =>
-        database.FindAsync(
-            tenant,
-            $"{Select} AND c.tenant = {TenantTable.IdOf(tenant)} AND c.id = {id} AND c.kind <> 'start'",
-            row => Read(row, now)
-        );
+    public async Task<StoredPendingCall?> FindAsync(string tenant, string id, DateTimeOffset now)
+    {
+        SqlText query = $"{Select} AND c.tenant = {TenantTable.IdOf(tenant)} AND c.id = {id} AND c.kind <> 'start'";
+        return await QueryAsync(tenant, query, now).ConfigureAwait(false) is [var found, ..] ? found : null;
+    }
+
+    /// <remarks>A call that its program has withdrawn looks pending until the surplus is written.</remarks>
+    private async Task<IReadOnlyList<StoredPendingCall>> QueryAsync(string tenant, SqlText query, DateTimeOffset now)
+    {
+        var rows = await database
+            .QueryAsync(tenant, query, row => (Call: Read(row, now), IsStale: row.Bool("has_surplus")))
+            .ConfigureAwait(false);
+        if (rows.FirstOrDefault(row => row.IsStale).Call is not { } stale)
+            return [.. rows.Select(row => row.Call)];
+        await new Deletions(database).FinishClosuresAsync(tenant, stale.Row.Instance).ConfigureAwait(false);
+        return await QueryAsync(tenant, query, now).ConfigureAwait(false);
+    }
 
     /// <returns>The result of a callback in JSON; null if the row has none.</returns>
     public Task<byte[]?> ReadResultAsync(string tenant, HostCallRow row) =>
@@ -236,7 +248,7 @@ internal sealed class PendingCallTable(SqlDatabase database)
             ORDER BY c.created_at, c.id
             """;
         SqlText page = $"{Select} AND {Db.Page("iridium_pending", "c", next, limit)} ORDER BY c.created_at, c.id";
-        return database.QueryAsync(tenant, page, row => Read(row, now));
+        return QueryAsync(tenant, page, now);
     }
 
     /// <summary>Ends a call whose time has passed, unless a decision has come first.</summary>
@@ -276,6 +288,9 @@ internal sealed class PendingCallTable(SqlDatabase database)
                     StorageNeed.Progress
                 )
                 .ConfigureAwait(false);
+        await new Deletions(database)
+            .FinishClosuresAsync(pending.Call.Tenant, pending.Row.Instance)
+            .ConfigureAwait(false);
         bool isDecided = await WriteDecisionAsync(pending, decision, now).ConfigureAwait(false);
         database.Storage.Add(pending.Call.Tenant, bytes);
         return isDecided;

@@ -1,6 +1,9 @@
 using System.Runtime.CompilerServices;
 using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Events;
+using Iridium.Actors.Features.Pauses;
+using Iridium.Actors.Features.PendingCalls;
 using Iridium.Runtime.Execution;
 using Iridium.Runtime.Runs;
 using Iridium.Runtime.Wire;
@@ -103,6 +106,86 @@ public sealed class CommitSizeTests : StoreTest
         ProgramCommit commit = Activation(program, 2) with { Runs = [.. Numbers.Select(Run), retried] };
 
         Assert.Equal((CommitOutcome.Fenced, 0), (await Store.CommitAsync(commit), Count("run")));
+    }
+
+    [Fact]
+    public async Task An_erasure_finds_a_failed_send_that_a_crash_has_left_in_a_surplus()
+    {
+        await DeployAsync("app");
+        Database.Execute("UPDATE iridium_deployment SET handlers = 'go f Subject'");
+        ProgramRecord sender = await CreateAsync("sender");
+        ProgramRun send = Run(Rows) with { Status = RunStatus.Failed, EndedAt = Now, Target = "app/ada" };
+        await Store.Writer.CommitAsync(Append(sender, 2) with { Runs = [.. Numbers[..3000].Select(Run), send] });
+
+        var eraser = new SubjectEraser(Store.Database, Tenant, "ada");
+        while ((await eraser.ErasePageAsync()).HasMore)
+            continue;
+        await Store.Deletions.FinishClosuresAsync(Tenant);
+
+        Assert.Equal((3000, 0), (Count("run"), Count("run WHERE target = 'app/ada'")));
+    }
+
+    [Fact]
+    public async Task Disabling_dismisses_the_failed_runs_in_the_surplus_of_a_program_that_ends_meanwhile()
+    {
+        ProgramRecord program = await CreateAsync("app/1", of: await DeployAsync("app"));
+        Database.Execute(
+            "INSERT INTO iridium_pause (id, tenant, deployment, reason, scope) "
+                + "SELECT 1, tenant, 'app', 'disabling', 'deployment' FROM iridium_program"
+        );
+        SqlText query = $"SELECT id, tenant, deployment, reason FROM iridium_pause";
+        StoredPause pause = (await Store.Database.FindAsync<StoredPause>(Tenant, query))!;
+        var states = new DeploymentStates(Store.Database);
+        ProgramRun send = Run(Rows) with { Status = RunStatus.Failed, EndedAt = Now, Target = "other", Call = [1] };
+        ProgramCommit end = Checkpoint(program, new() { Status = ProgramStatus.Terminated, EndedAt = Now }) with
+        {
+            Runs = [.. Numbers[..3000].Select(Run), send],
+            SettledAt = Now,
+        };
+
+        // The program ends after the step has looked for closures, and before it looks for programs that are alive.
+        Assert.Equal(CommitOutcome.Committed, await Store.Writer.CommitAsync(end));
+        bool hasMore = await Store.Database.DeleteAsync(Tenant, write => states.EndProgramsAsync(write, pause, Now));
+        while (hasMore)
+            hasMore = await states.ContinueDisablingAsync(Tenant, pause, Now);
+        await Store.Deletions.FinishClosuresAsync(Tenant);
+
+        Assert.Equal((1, 0), (Count("pause WHERE reason = 'disabled'"), Count("run WHERE status = 'failed'")));
+    }
+
+    [Theory]
+    [InlineData("find")]
+    [InlineData("list")]
+    [InlineData("decide")]
+    public async Task An_approval_whose_withdrawal_a_crash_has_left_in_a_surplus_is_closed(string next)
+    {
+        ProgramRecord program = await CreateAsync("p");
+        Database.Execute(
+            """
+            INSERT INTO iridium_pending
+                (tenant, instance, number, id, kind, status, created_at, expires_at, function, description, arguments)
+            SELECT tenant, instance, 3000, 'id', 'approval', 'pending', created_at, created_at, @bytes, @bytes, @bytes
+            FROM iridium_program
+            """,
+            [.. "{}"u8]
+        );
+        DateTimeOffset now = Now.AddDays(-1);
+        StoredPendingCall open = Assert.Single(await Store.PendingCalls.ListAsync(Tenant, new(), now, 10));
+        await Store.Writer.CommitAsync(Append(program, 2) with { SettledHostCalls = Numbers[..3000], SettledAt = now });
+
+        bool isOpen = next switch
+        {
+            "find" => !(await Store.PendingCalls.FindAsync(Tenant, "id", now))!.IsSettled,
+            "list" => await Store.PendingCalls.ListAsync(Tenant, new(), now, 10) is not [],
+            _ => await Store.PendingCalls.DecideAsync(
+                open,
+                new(PendingCallStatus.Completed, "ann", null, null),
+                now,
+                null
+            ),
+        };
+
+        Assert.False(isOpen);
     }
 
     /// <summary>A crash can leave a page to the next build, and its format has neither names nor versions.</summary>

@@ -79,6 +79,8 @@ internal sealed record CommitPage(
     /// <summary>Writes the next page of a locked program's surplus.</summary>
     public static async ValueTask WriteNextAsync(SqlTransaction transaction, ProgramRecord program, Closure closure)
     {
+        if (transaction.IsOnReserve)
+            throw new StoreUnavailableException("The store's disk is full. Delete data, or free space on the disk.");
         (int start, int end) = (closure.PageBounds[0] + WireWriter.HeaderBytes, closure.PageBounds[1]);
         SqlText surplus = $"FROM iridium_surplus WHERE {Owned.By(program.Instance)}";
         byte[]? bytes = await transaction.FindAsync<byte[]>(

@@ -94,10 +94,10 @@ internal sealed record Closure(ForcedEnd Ending = ForcedEnd.None, string? Reason
         };
     }
 
-    /// <summary>Returns a query for the programs that meet a condition, and have stored closures.</summary>
+    /// <summary>Returns a query for the programs <c>p</c> that meet a condition, and have stored closures.</summary>
     public static SqlText Stored(SqlText? condition = null) =>
         $"""
-            SELECT instance FROM iridium_program {Db.Index("iridium_program_closure")}
+            SELECT instance FROM iridium_program p {Db.Index("iridium_program_closure")}
             WHERE closure IS NOT NULL AND {condition ?? SqlText.Raw("TRUE")}
             """;
 

@@ -137,7 +137,9 @@ internal sealed class Deletions(SqlDatabase database)
     /// <summary>Removes the data of all deleted programs of a tenant, and the sources that only they used.</summary>
     public async Task PurgeTenantAsync(SqlAccount account, long tenant)
     {
-        while (await ContinueClosureAsync(account, $"tenant = {tenant}").ConfigureAwait(false))
+        // A surplus deletes nothing, and a full disk has no room for it.
+        SqlText closing = $"tenant = {tenant} AND NOT {CommitPage.AreLeft}";
+        while (await ContinueClosureAsync(account, closing).ConfigureAwait(false))
             continue;
         while (await PurgeTenantPageAsync(account, tenant).ConfigureAwait(false))
             continue;
@@ -213,6 +215,11 @@ internal sealed class Deletions(SqlDatabase database)
             Closure stored = await Closure.ReadAsync(transaction, first);
             // Another kind of deletion would leave the children and the events.
             bool takesOver = isWithChildren && stored.Ending is ForcedEnd.Deletion or ForcedEnd.Replacement;
+            // A full disk has no room for a surplus. It may go only with the transaction that terminates its program.
+            takesOver |=
+                transaction.IsOnReserve
+                && first.Record.HasSurplus
+                && (isWithChildren || closure.Ending == ForcedEnd.Deletion);
             await (takesOver ? BeginAsync(first) : stored.ContinueAsync(transaction, first));
             return [];
         }
@@ -232,6 +239,7 @@ internal sealed class Deletions(SqlDatabase database)
                 return;
             closure.Terminate(transaction, [program]);
             transaction.Add(closure.Store(program.Instance));
+            transaction.Add($"DELETE FROM iridium_surplus WHERE {Owned.By(program.Instance)}");
         }
     }
 

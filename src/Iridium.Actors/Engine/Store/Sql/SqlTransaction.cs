@@ -116,6 +116,9 @@ internal abstract class SqlTransaction
     /// <summary>Lets a transaction that deletes data use the space that is reserved for it on a full disk.</summary>
     public virtual void AllowReserve() { }
 
+    /// <summary>Whether it has found the disk full, and is being repeated with that space.</summary>
+    public bool IsOnReserve { get; set; }
+
     public abstract ValueTask FlushAsync();
 
     protected abstract void Enqueue(SqlStatement statement);

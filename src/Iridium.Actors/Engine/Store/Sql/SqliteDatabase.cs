@@ -167,12 +167,14 @@ internal sealed class SqliteDatabase : SqlDatabase
                 TryCheckpoint(session);
                 // Overwriting takes as much room in the log as the deletion frees, which can exceed the reserve.
                 session.Add($"PRAGMA secure_delete = FAST");
+                session.IsOnReserve = true;
                 try
                 {
                     return write();
                 }
                 finally
                 {
+                    session.IsOnReserve = false;
                     session.Add($"PRAGMA secure_delete = ON");
                     TryCheckpoint(session);
                 }
