@@ -16,6 +16,8 @@ public sealed class RetryTests : RetryTestBase
         await Shop.CrashAsync();
 
         RetryResult tried = await Order.RetryAsync(new RetryOptions { DryRun = true });
+        // It is stalled until the new node has taken it from the crashed one, and a dry run does not wait for that.
+        await TestNode.Until(Order, order => order.Status != ProgramStatus.Stalled);
         Assert.Equal(ProgramStatus.Failed, (await Order.DescribeAsync()).Status);
         RetryResult retry = await Order.RetryAsync(new RetryOptions { Call = call });
 
