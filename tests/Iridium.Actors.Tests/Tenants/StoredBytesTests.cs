@@ -138,8 +138,8 @@ public sealed class StoredBytesTests(ITestOutputHelper output) : IDisposable
             );
         }
 
-        // A new table must be listed as unbilled, or get an attack here. Failures only pass through their inbox.
-        Assert.All(billed.Except(["iridium_occurrence"]), table =>
+        // A new table must be listed as unbilled, or get an attack here. Rows only pass through these two.
+        Assert.All(billed.Except(["iridium_occurrence", "iridium_surplus"]), table =>
             Assert.True(_store.Count(table) > 0, $"No attack has filled {table}.")
         );
         Assert.Empty((await IridiumStore.VerifyAsync(_store.Location)).Findings);

@@ -98,6 +98,20 @@ public sealed class CommitSizeTests : StoreTest
     }
 
     [Fact]
+    public async Task A_surplus_that_a_crash_has_left_counts_as_stored_bytes()
+    {
+        ProgramRecord program = await CreateAsync("p");
+        await Store.Writer.CommitAsync(Append(program, 2) with { Runs = [.. Numbers.Select(Run)] });
+        long size = Database.Scalar("SELECT length(data) FROM iridium_surplus");
+        StorageCount with = await Store.Database.Storage[Tenant].CountAsync();
+
+        Database.Execute("DELETE FROM iridium_surplus");
+
+        StorageCount without = await Store.Database.Storage[Tenant].CountAsync();
+        Assert.InRange(with.Stored - without.Stored, size, 2 * size);
+    }
+
+    [Fact]
     public async Task The_retry_of_a_closed_run_fences_its_whole_commit()
     {
         ProgramRecord program = await CreateAsync("p");
