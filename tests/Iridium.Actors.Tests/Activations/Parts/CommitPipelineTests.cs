@@ -48,6 +48,31 @@ public sealed class CommitPipelineTests
         Assert.Equal([Started], _test.World.Calls<ProgramEffect>("Perform"));
     }
 
+    [Theory, InlineData("permit"), InlineData("result"), InlineData("dismissal")]
+    public void A_notice_is_consumed_only_after_a_commit_has_shown_that_the_activation_owns_its_row(string notice)
+    {
+        _test.Queue(
+            notice switch
+            {
+                "permit" => new CheckHostCall(1),
+                "result" => new CheckCall(1),
+                _ => new FailuresClosed(),
+            }
+        );
+        ProgramEffect done = Assert.Single(_test.Batcher.Take()!.Value).RespondWith(new Done());
+
+        _commits.Add(new StepResult(1, null, [done], [], TestActivation.Idle), false);
+        _commits.ReleaseEffects(defersCalls: false);
+        Assert.Empty(_test.Responses);
+        Assert.True(_test.Row.IsChanged);
+
+        AddStep();
+        _commits.Complete();
+        _commits.ReleaseEffects(defersCalls: false);
+
+        Assert.IsType<Done>(Assert.Single(_test.Responses));
+    }
+
     private void AddStep() =>
         _commits.Add(new StepResult(0, new(1, [1], null, [], []), [Send, Started], [], TestActivation.Idle), false);
 }

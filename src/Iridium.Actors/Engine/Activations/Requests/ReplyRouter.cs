@@ -53,14 +53,17 @@ internal sealed class ReplyRouter(Activation activation, IReplyHost host)
     /// <summary>
     /// Returns whether an effect is a reply that would be wrong if this activation had been replaced. Its successor may
     /// know further calls, and a retry may have reopened one that has failed. Nor would the successor keep a promise to
-    /// wake an event after a handler that it has finished already.
+    /// wake an event after a handler that it has finished already, or ever see a notice that was consumed here.
     /// </summary>
     public bool NeedsOwnership(ProgramEffect effect) =>
         effect is ProgramEffect.Respond respond
-        && respond.Response
-            is Failed { Kind: FailureKind.CallNotFound or FailureKind.Raised or FailureKind.Limit }
-                or Busy { WakesEvents: true }
-        && _requesters.IsAboutCall(respond.Requester);
+        && respond.Response switch
+        {
+            Failed { Kind: FailureKind.CallNotFound or FailureKind.Raised or FailureKind.Limit }
+            or Busy { WakesEvents: true } => _requesters.Find(respond.Requester).IsAboutCall,
+            Done => _requesters.Find(respond.Requester).IsNotice,
+            _ => false,
+        };
 
     /// <summary>Passes on a worker's response.</summary>
     public void Respond(ProgramEffect.Respond respond)

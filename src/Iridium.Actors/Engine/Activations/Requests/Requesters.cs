@@ -21,6 +21,7 @@ internal sealed class Requesters
     /// <param name="Attempt">The latest transmission of the request.</param>
     /// <param name="WaitsForResult">Whether a result follows <see cref="Accepted"/>.</param>
     /// <param name="IsUpgrade">Whether it is an <see cref="Upgrade"/>, whose reply the node completes.</param>
+    /// <param name="IsNotice">Whether <see cref="Done"/> consumes a row of the inbox that wakes the program.</param>
     public readonly record struct Entry(
         object Address,
         long Correlation,
@@ -29,6 +30,7 @@ internal sealed class Requesters
         bool IsUpgrade,
         bool IsAboutCall,
         bool IsEvent,
+        bool IsNotice,
         int InterimResponsesLeft
     );
 
@@ -52,12 +54,14 @@ internal sealed class Requesters
             request.Body is Upgrade,
             request.Body is Invoke or GetResult or CancelCall,
             request.Body is Invoke { Event: not null },
+            request.Body is CheckHostCall or CheckCall or FailuresClosed,
             _byNumber.GetValueOrDefault(number).InterimResponsesLeft + MaxInterimResponses
         );
         return number;
     }
 
-    public bool IsAboutCall(long number) => _byNumber.GetValueOrDefault(number).IsAboutCall;
+    /// <summary>Returns the default value if the request has had its final response.</summary>
+    public Entry Find(long number) => _byNumber.GetValueOrDefault(number);
 
     /// <summary>Returns who a response is for, and forgets the request if no further response is due.</summary>
     /// <returns>Null if the request has had its final response or too many others, or never existed.</returns>
