@@ -19,6 +19,7 @@ public sealed class RateLimitMachineTests : IRateLimitHost
     private RateLimitMachine _machine;
     private long _tickets;
     private int _peak;
+    private int _lists;
 
     public RateLimitMachineTests() => _machine = new RateLimitMachine(term: 1, this);
 
@@ -152,6 +153,18 @@ public sealed class RateLimitMachineTests : IRateLimitHost
         Assert.Equal(0, _machine.States.Limits.Single().Running);
     }
 
+    [Theory, InlineData(false, 0), InlineData(true, 1)]
+    public void A_node_that_returns_a_permit_for_its_term_is_asked_for_its_list_again(bool isOfOtherTerm, int lists)
+    {
+        Start(new() { PerSecond = 1 });
+        _lists = 0;
+
+        _machine.OnReturn(node: 2, ticket: 1, isOfOtherTerm);
+        Run(5000);
+
+        Assert.Equal(lists, _lists);
+    }
+
     [Fact]
     public void A_permit_ends_with_the_lease_of_its_node_and_not_before()
     {
@@ -259,6 +272,7 @@ public sealed class RateLimitMachineTests : IRateLimitHost
 
     void IRateLimitHost.ListPermits(long node) => After(1, () =>
         {
+            _lists++;
             var list = new PermitList(
                 [
                     .. from held in _held

@@ -81,16 +81,20 @@ internal sealed class NodePermits(
             _tickets.Remove(ticket);
         }
         if (decision is not { IsGranted: false })
-            Return(ticket);
+            Return(ticket, isOfOtherTerm: decision is not null);
         cancellationToken.ThrowIfCancellationRequested();
         return null;
     }
 
-    public void Return(long ticket)
+    public void Return(long ticket, bool isOfOtherTerm = false)
     {
         lock (_lock)
             _tickets.Remove(ticket);
-        _ = SendAsync(Issuer, ProgramId.DefaultTenant, new ReturnPermit(Self, ticket));
+        _ = SendAsync(
+            Issuer,
+            ProgramId.DefaultTenant,
+            new ReturnPermit(Self, ticket) { IsOfOtherTerm = isOfOtherTerm }
+        );
     }
 
     public Task PauseAsync(string tenant, PauseLimit pause) => SendAsync(Issuer, tenant, pause);

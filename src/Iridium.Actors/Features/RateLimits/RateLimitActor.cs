@@ -195,7 +195,7 @@ internal sealed class RateLimitActor : ReceiveActor, IWithTimers, IRateLimitHost
                 _machine!.OnAsk(ask, request.Program.Tenant, new Requester(request, Sender));
                 return;
             case ReturnPermit permit:
-                _machine!.OnReturn(permit.Node, permit.Ticket);
+                _machine!.OnReturn(permit.Node, permit.Ticket, permit.IsOfOtherTerm);
                 break;
             case NoteWaiting waiting:
                 _machine!.OnWaiting(waiting.Limit, request.Program.Tenant);

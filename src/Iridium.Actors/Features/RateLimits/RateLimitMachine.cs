@@ -75,8 +75,9 @@ internal sealed class RateLimitMachine(long term, IRateLimitHost host)
                 continue;
             member.ListedAt = host.Milliseconds;
             RateLimitQueue.Call[] known = CallsOf(node);
-            if (member.HasListed && known.Length == 0)
+            if (member.HasListed && known.Length == 0 && !member.HasOtherTerm)
                 continue;
+            member.HasOtherTerm = false;
             member.InQuestion = known;
             host.ListPermits(node);
         }
@@ -119,8 +120,9 @@ internal sealed class RateLimitMachine(long term, IRateLimitHost host)
         }
     }
 
-    public void OnReturn(long node, long ticket)
+    public void OnReturn(long node, long ticket, bool isOfOtherTerm = false)
     {
+        _members.GetValueOrDefault(node)?.HasOtherTerm |= isOfOtherTerm;
         if (_calls.TryGetValue((node, ticket), out RateLimitQueue.Call? call))
             End(call);
     }
@@ -183,6 +185,11 @@ internal sealed class RateLimitMachine(long term, IRateLimitHost host)
     private sealed class Member
     {
         public bool HasListed { get; set; }
+
+        /// <summary>
+        /// Whether a late request of an earlier term has reached it. It returns every permit until it is asked again.
+        /// </summary>
+        public bool HasOtherTerm { get; set; }
 
         public long ListedAt { get; set; }
 

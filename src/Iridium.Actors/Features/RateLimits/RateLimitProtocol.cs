@@ -24,7 +24,11 @@ internal sealed record AskPermit(string Limit, long Node, long Ticket) : IRateLi
 internal sealed record PermitDecided(bool IsGranted, long Term) : IResponse;
 
 /// <summary>Ends a permit, or the request for it.</summary>
-internal sealed record ReturnPermit(long Node, long Ticket) : IRateLimitRequest;
+internal sealed record ReturnPermit(long Node, long Ticket) : IRateLimitRequest
+{
+    /// <summary>Whether the node could not use it, because the latest list that it gave was for another term.</summary>
+    public bool IsOfOtherTerm { get; init; }
+}
 
 /// <summary>Tells the issuer that calls of the tenant have begun to wait in the store.</summary>
 internal sealed record NoteWaiting(string Limit) : IRateLimitRequest;
