@@ -55,12 +55,8 @@ internal static class Steps
         {
             Subject started = Start(state, delivery, handler, isOfInstance: false);
             yield return new(started, mustStartPlain);
-            // A handler with another name and form can be a new one, so the old one's run stays queued until its turn.
-            if (delivery.IsStale && logged.Changes == 2 && started.Waiting.Count < state.Waiting.Count)
-            {
-                Seq<Delivery> kept = state.Waiting.Change(one => one == delivery, one => one with { Purposes = "" });
-                yield return new(started with { Waiting = kept }, IsRequired: false);
-            }
+            if (KeepQueued(started) is { } kept)
+                yield return kept;
         }
 
         bool isAfterTimer = state.Runs.Any(run =>
@@ -70,8 +66,13 @@ internal static class Steps
         bool mustGoOn = hasTurn && !MayBeBlocked(state, delivery);
         foreach (Handler handler in ordered.Take(logged.IsAmbiguous ? ordered.Length : 1))
         {
-            if (hasTurn && !IsBlocked(state, handler))
-                yield return new(Start(state, delivery, handler, isOfInstance: true), mustGoOn);
+            if (!hasTurn || IsBlocked(state, handler))
+                continue;
+            Subject started = Start(state, delivery, handler, isOfInstance: true);
+            yield return new(started, mustGoOn);
+            bool hasPlainRun = state.Runs.Any(run => run.Event == logged.Id && !run.IsOfInstance);
+            if (hasPlainRun && KeepQueued(started) is { } kept)
+                yield return kept;
         }
 
         // An event that no handler wants any more is skipped, but not before its turn: a rollback can still come.
@@ -101,6 +102,15 @@ internal static class Steps
             && changes + logged.Changes > 1
         )
             yield return new(state.Change(logged.Id, one => one with { IsAmbiguous = true }), IsRequired: false);
+
+        // A handler with another name and form can be a new one, so the old one's run stays queued until its turn.
+        Step? KeepQueued(Subject started)
+        {
+            if (!delivery.IsStale || logged.Changes != 2 || started.Waiting.Count == state.Waiting.Count)
+                return null;
+            Seq<Delivery> kept = state.Waiting.Change(one => one == delivery, one => one with { Purposes = "" });
+            return new(started with { Waiting = kept }, IsRequired: false);
+        }
     }
 
     /// <summary>Returns the handlers that the instance has yet to run, which are those of its own version.</summary>
