@@ -60,6 +60,7 @@ internal sealed class JobSteps(ClientContext context, NodeServices node)
         failure switch
         {
             StoreUnavailableException or StepPostponedException => false,
+            ProgramSuspendedException when job.Description.Action == JobAction.Redeliver => true,
             _ when !job.IsBatch => earlierFailures >= MaxUpgradeFailures,
             JobException or InvalidScriptException or TenantSuspendedException or QuotaExceededException => true,
             _ => earlierFailures >= MaxBatchFailures && failure is not NodeUnavailableException,

@@ -424,6 +424,21 @@ public sealed class RedeliveryTests : EventTest
     }
 
     [Fact]
+    public async Task A_job_whose_deployment_is_disabled_fails_without_an_error_in_the_log()
+    {
+        await StartNodeAsync();
+        await PublishAllAsync([.. Enumerable.Range(0, 100).Select(number => $"{number}")]);
+        await DeployAsync("app", Handler("copy", PerSubject));
+        JobDescription job = await App.StartRedeliveryAsync(All with { Rate = 1 });
+
+        await App.SetStateAsync(DeploymentState.Disabled);
+        job = await Client.Jobs.WaitAsync(job.Id).WaitAsync(Patience);
+
+        Assert.Equal((JobStatus.Failed, "The deployment 'app' has been disabled or deleted."), (job.Status, job.Error));
+        Assert.DoesNotContain(Host.Log, line => line.Contains("A step of job", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task A_failed_send_fails_again_until_its_target_exists()
     {
         await DeployAsync("app", Handler("copy", PerSubject, "send(instance('other').take, event.data)"));
