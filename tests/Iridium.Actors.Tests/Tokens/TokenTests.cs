@@ -96,8 +96,8 @@ public sealed class TokenTests : StoreTest
     private async Task<List<string>> MoveBackAsync(TenantSettings settings)
     {
         await DeleteTenantAsync();
-        return await Store.Database.WriteAsync(ProgramId.DefaultTenant, "test", async write =>
-            await settings.WriteAsync(write, await TenantTable.CreateAndLockAsync(write, Tenant))
-        );
+        await using var import = new ImportSession(Store.Database, Tenant, new()) { Settings = settings };
+        await import.BeginAsync(default);
+        return await import.PublishAsync();
     }
 }

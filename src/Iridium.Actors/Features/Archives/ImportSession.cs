@@ -3,6 +3,7 @@ using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Deployments;
 using Iridium.Actors.Features.Pauses;
 using Iridium.Actors.Features.Recipes;
+using Iridium.Actors.Features.Secrets;
 
 namespace Iridium.Actors.Features.Archives;
 
@@ -56,22 +57,37 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         database.Storage.Add(tenant, batch.StoredBytes);
         // These are counted too, or a failover that loses the last one would publish a truncated blob.
         foreach (Func<SqlTransaction, ValueTask<bool>> step in BlobTable.RemainingSteps(batch.Blobs))
-        {
-            await database
-                .WriteAsync(tenant, "import", transaction => CountAsync(transaction, step))
-                .ConfigureAwait(false);
-            _stagedBatches++;
-        }
+            await StepAsync(step).ConfigureAwait(false);
         await RequireRoomAsync().ConfigureAwait(false);
-
-        async ValueTask<bool> CountAsync(SqlTransaction transaction, Func<SqlTransaction, ValueTask<bool>> step)
-        {
-            await LockAsync(transaction);
-            return await step(transaction);
-        }
     }
 
-    /// <inheritdoc cref="TenantSettings.WriteAsync" path="/returns"/>
+    /// <summary>Writes the rate limits and credentials. They are valid at once, so they come last.</summary>
+    /// <returns>A sentence for each credential that was left out.</returns>
+    public async Task<List<string>> StageSettingsAsync()
+    {
+        List<string> omissions = [];
+        if (Settings is not { } settings)
+            return omissions;
+        foreach (var page in settings.Inserts(TenantId, _id).Chunk(SecretTable.PageSize))
+        {
+            SqlStatement[] inserts = await StepAsync(async transaction =>
+                {
+                    TenantDescription own = await TenantTable.ReadAsync(transaction, TenantId);
+                    return settings.Secrets.Count > 0 && own.Isolation is { Kind: IsolationKind.Shared }
+                        ? throw SecretTable.SharedWorker(tenant)
+                        : Array.ConvertAll(page, row => transaction.Add(row.Insert));
+                })
+                .ConfigureAwait(false);
+            omissions.AddRange(
+                page.Where((_, i) => inserts[i].Changes == 0).Select(row => row.Omission).OfType<string>()
+            );
+        }
+        while (await StepAsync(settings.Revocation(tenant).TakePageAsync).ConfigureAwait(false))
+            continue;
+        return omissions;
+    }
+
+    /// <inheritdoc cref="StageSettingsAsync" path="/returns"/>
     public async Task<List<string>> PublishAsync()
     {
         ValueTask<bool> Release(SqlTransaction write) =>
@@ -80,7 +96,9 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         {
             while (await database.WriteAsync(tenant, "blob", Release).ConfigureAwait(false))
                 continue;
-            return await database.WriteAsync(tenant, "import", WritePublicationAsync).ConfigureAwait(false);
+            List<string> omissions = await StageSettingsAsync().ConfigureAwait(false);
+            await StepAsync(WritePublicationAsync).ConfigureAwait(false);
+            return omissions;
         }
         catch (StoreUnavailableException outage)
         {
@@ -113,9 +131,22 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         }
     }
 
-    private async ValueTask<List<string>> WritePublicationAsync(SqlTransaction transaction)
+    /// <summary>Runs a transaction of the import, which fails if that has ended or has lost an earlier one.</summary>
+    private async Task<T> StepAsync<T>(Func<SqlTransaction, ValueTask<T>> step)
     {
-        await LockAsync(transaction);
+        T result = await database
+            .WriteAsync(tenant, "import", async transaction =>
+            {
+                await LockAsync(transaction);
+                return await step(transaction);
+            })
+            .ConfigureAwait(false);
+        _stagedBatches++;
+        return result;
+    }
+
+    private async ValueTask<bool> WritePublicationAsync(SqlTransaction transaction)
+    {
         if (await DeploymentNames.FindConflictAsync(transaction, TenantId) is { } name)
             throw Invalid($"The name '{name}' belongs to both a deployment and a program that another one started");
         if (Events.Mismatch is { } id)
@@ -123,10 +154,11 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         transaction.Add(
             $"UPDATE iridium_tenant SET link_epoch = {LinkEpoch} WHERE id = {TenantId} AND link_epoch < {LinkEpoch}"
         );
-        List<string> omissions = Settings is null ? [] : await Settings.WriteAsync(transaction, TenantId);
+        if (Settings is not null)
+            await Settings.WriteLimitsAsync(transaction, TenantId);
         ImportTable.Publish(transaction, _id, TenantId);
         Revisions.Advance(transaction, tenant);
-        return omissions;
+        return true;
     }
 
     private async ValueTask LockAsync(SqlTransaction transaction)

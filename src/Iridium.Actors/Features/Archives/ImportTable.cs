@@ -226,13 +226,20 @@ internal sealed class ImportTable(SqlDatabase database)
             );
             if (tenants is not [long tenant])
                 return false;
+            foreach (RowChange change in TenantSettings.Withdrawal(tenant, id))
+            {
+                if (await change.TakePageAsync(transaction))
+                    return true;
+            }
             if (await RemoveRowsAsync(transaction, tenant))
                 return true;
             if (await BlobTable.ReleaseSurplusAsync(transaction, tenant, (BlobOwnerKind.Import, $"{id}")))
                 return true;
-            bool isProvisional = await transaction.FindAsync<bool>(
-                $"SELECT is_provisional FROM iridium_tenant WHERE id = {tenant}"
-            );
+            SqlText row = $"FROM iridium_tenant WHERE id = {tenant}";
+            bool isProvisional = await transaction.FindAsync<bool>($"SELECT is_provisional {row}");
+            // Nodes may have cached the credentials and rate limits that it has taken back.
+            if (await transaction.FindAsync<string>($"SELECT name {row}") is { } name)
+                Revisions.Advance(transaction, name);
             transaction.Add($"DELETE FROM iridium_pause WHERE id = {id}");
             Release(transaction, id, tenant);
             if (isProvisional)

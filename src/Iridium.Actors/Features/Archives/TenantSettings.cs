@@ -50,54 +50,76 @@ internal sealed record TenantSettings(
             MaxConcurrentJobs = own.MaxConcurrentJobs ?? Limits.MaxConcurrentJobs,
         };
 
-    /// <summary>Gives them to a tenant that the transaction has locked. What it already has stays.</summary>
-    /// <returns>A sentence for each credential that was left out.</returns>
-    public async ValueTask<List<string>> WriteAsync(SqlTransaction transaction, long tenant)
+    /// <summary>Returns the changes that take back the credentials of an abandoned import.</summary>
+    public static RowChange[] Withdrawal(long tenant, long import)
+    {
+        SqlText tokens = $"tenant = (SELECT name FROM iridium_tenant WHERE id = {tenant}) AND import_id = {import}";
+        SqlText rows = $"tenant = {tenant} AND import_id = {import}";
+        return
+        [
+            new("iridium_token", SqlText.Empty, $"{tokens} AND state = 'active'", $"state = 'tenant_deleted'"),
+            new("iridium_webhook", SqlText.Empty, rows),
+            new("iridium_secret", SqlText.Empty, rows),
+            new("iridium_rate_limit", SqlText.Empty, rows),
+        ];
+    }
+
+    /// <summary>Gives the limits and grants to a locked tenant. What it already has stays.</summary>
+    public async ValueTask WriteLimitsAsync(SqlTransaction transaction, long tenant)
     {
         TenantDescription own = await TenantTable.ReadAsync(transaction, tenant);
         TenantTable.SetLimits(transaction, tenant, Complete(own.Limits));
         transaction.Add($"UPDATE iridium_tenant SET grants = {Grants.ToStored()} WHERE id = {tenant} AND grants = ''");
+    }
+
+    /// <summary>Returns the statement for each rate limit and credential. What the tenant already has stays.</summary>
+    /// <returns>With each statement, what to report if it changes nothing.</returns>
+    public IEnumerable<(SqlText Insert, string? Omission)> Inserts(long tenant, long import)
+    {
         foreach (StoredRateLimit rate in RateLimits)
-            transaction.Add(
+            yield return (
                 $"""
-                INSERT INTO iridium_rate_limit (tenant, name, definition)
-                VALUES ({tenant}, {rate.Name}, {JsonSerializer.Serialize(rate.Limit)}) ON CONFLICT DO NOTHING
-                """
+                INSERT INTO iridium_rate_limit (tenant, name, definition, import_id)
+                VALUES ({tenant}, {rate.Name}, {JsonSerializer.Serialize(rate.Limit)}, {import}) ON CONFLICT DO NOTHING
+                """,
+                null
             );
-        List<(SqlStatement Insert, string Omission)> rows = [];
         // The deletion of a tenant revokes its tokens, and they must work again when it moves back.
         foreach (TokenRecord token in Tokens)
-            Add(
+            yield return (
                 $"""
-                {TokenTable.Insert(token)} ON CONFLICT (id) DO UPDATE SET state = excluded.state
+                {TokenTable.Insert(token, import)} ON CONFLICT (id) DO UPDATE SET state = excluded.state,
+                    import_id = CASE WHEN iridium_token.state = 'active' THEN iridium_token.import_id ELSE {import} END
                 WHERE iridium_token.tenant = excluded.tenant AND iridium_token.secret_hash = excluded.secret_hash
                     AND iridium_token.state <> 'revoked'
                 """,
                 $"The token '{token.Token.Name}' has been revoked here, or is another tenant's. Create a new one."
             );
-        // Those that have not come back were revoked elsewhere, and an older archive must not revive them either.
-        // A token that is newer than the archive stays invalid, until the archive that has it is imported.
-        transaction.Add(
-            $"""
-            UPDATE iridium_token SET state = 'revoked' WHERE tenant = {own.Name} AND state = 'tenant_deleted'
-                {SqlText.If(ExportedAt is not null, $"AND created_at <= {ExportedAt}")}
-            """
-        );
-        if (Secrets.Count > 0 && own.Isolation is { Kind: IsolationKind.Shared })
-            throw SecretTable.SharedWorker(own.Name);
         foreach (StoredSecret secret in Secrets)
-            Add(
-                $"{SecretTable.Insert(tenant, secret)} ON CONFLICT DO NOTHING",
+            yield return (
+                $"{SecretTable.Insert(tenant, secret, import)} ON CONFLICT DO NOTHING",
                 $"The secret '{secret.Name}' exists here already, and keeps its value."
             );
         foreach (StoredSecret webhook in Webhooks)
-            Add(
-                $"{WebhookTable.Insert(tenant, webhook)} ON CONFLICT DO NOTHING",
+            yield return (
+                $"{WebhookTable.Insert(tenant, webhook, import)} ON CONFLICT DO NOTHING",
                 $"The name or the URL of the webhook '{webhook.Name}' is taken here. Give its sender a new URL."
             );
-        await transaction.FlushAsync();
-        return [.. rows.Where(row => row.Insert.Changes == 0).Select(row => row.Omission)];
-
-        void Add(SqlText insert, string omission) => rows.Add((transaction.Add(insert), omission));
     }
+
+    /// <summary>Returns the change for the tokens that <see cref="Inserts"/> has not brought back.</summary>
+    /// <remarks>
+    /// They were revoked elsewhere, and an older archive must not revive them either. A token that is newer than the
+    /// archive stays invalid, until the archive that has it is imported.
+    /// </remarks>
+    public RowChange Revocation(string tenant) =>
+        new(
+            "iridium_token",
+            SqlText.Empty,
+            $"""
+            tenant = {tenant} AND state = 'tenant_deleted'
+                {SqlText.If(ExportedAt is not null, $"AND created_at <= {ExportedAt}")}
+            """,
+            $"state = 'revoked'"
+        );
 }

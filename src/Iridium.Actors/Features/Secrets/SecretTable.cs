@@ -47,11 +47,11 @@ internal sealed class SecretTable(SqlDatabase database)
             );
     }
 
-    public static SqlText Insert(long tenant, StoredSecret secret) =>
+    public static SqlText Insert(long tenant, StoredSecret secret, long? import = null) =>
         $"""
-            INSERT INTO iridium_secret (tenant, name, host, placement, updated_at, key_id, ciphertext)
+            INSERT INTO iridium_secret (tenant, name, host, placement, updated_at, key_id, ciphertext, import_id)
             VALUES ({tenant}, {secret.Name}, {secret.Host}, {secret.Use}, {secret.UpdatedAt}, {secret.KeyId},
-                {secret.Ciphertext})
+                {secret.Ciphertext}, {import})
             """;
 
     private static void Put(SqlTransaction transaction, long tenant, StoredSecret secret) =>
@@ -59,7 +59,8 @@ internal sealed class SecretTable(SqlDatabase database)
             $"""
             {Insert(tenant, secret)}
             ON CONFLICT (tenant, name) DO UPDATE SET host = excluded.host, placement = excluded.placement,
-                updated_at = excluded.updated_at, key_id = excluded.key_id, ciphertext = excluded.ciphertext
+                updated_at = excluded.updated_at, key_id = excluded.key_id, ciphertext = excluded.ciphertext,
+                import_id = NULL
             """
         );
 

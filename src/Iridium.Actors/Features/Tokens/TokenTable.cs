@@ -22,13 +22,13 @@ internal sealed class TokenTable(SqlDatabase database)
             return transaction.Add($"{Insert(record)} ON CONFLICT (id) DO NOTHING");
         });
 
-    public static SqlText Insert(TokenRecord record)
+    public static SqlText Insert(TokenRecord record, long? import = null)
     {
         AccessToken token = record.Token;
         return $"""
-            INSERT INTO iridium_token (id, name, roles, tenant, created_at, expires_at, state, secret_hash)
+            INSERT INTO iridium_token (id, name, roles, tenant, created_at, expires_at, state, secret_hash, import_id)
             VALUES ({token.Id}, {token.Name}, {(long)token.Roles}, {token.Tenant}, {token.CreatedAt},
-                {token.ExpiresAt}, {(token.IsRevoked ? "revoked" : "active")}, {record.SecretHash})
+                {token.ExpiresAt}, {(token.IsRevoked ? "revoked" : "active")}, {record.SecretHash}, {import})
             """;
     }
 

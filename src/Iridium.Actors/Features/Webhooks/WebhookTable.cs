@@ -96,10 +96,10 @@ internal sealed class WebhookTable(SqlDatabase database)
             return true;
         });
 
-    public static SqlText Insert(long tenant, StoredSecret webhook) =>
+    public static SqlText Insert(long tenant, StoredSecret webhook, long? import = null) =>
         $"""
-            INSERT INTO iridium_webhook (tenant, name, path, {ColumnsOf(webhook):names})
-            VALUES ({tenant}, {webhook.Name}, {webhook.Host}, {ColumnsOf(webhook):values})
+            INSERT INTO iridium_webhook (tenant, name, path, {ColumnsOf(webhook, import):names})
+            VALUES ({tenant}, {webhook.Name}, {webhook.Host}, {ColumnsOf(webhook, import):values})
             """;
 
     private static void Put(SqlTransaction transaction, long tenant, StoredSecret webhook) =>
@@ -107,7 +107,7 @@ internal sealed class WebhookTable(SqlDatabase database)
             $"{Insert(tenant, webhook)} ON CONFLICT (tenant, name) DO UPDATE SET {ColumnsOf(webhook):assignments}"
         );
 
-    private static (string, SqlValue)[] ColumnsOf(StoredSecret webhook)
+    private static (string, SqlValue)[] ColumnsOf(StoredSecret webhook, long? import = null)
     {
         bool hasKeys = webhook.Ciphertext.Length > 0;
         return
@@ -116,6 +116,7 @@ internal sealed class WebhookTable(SqlDatabase database)
             ("updated_at", webhook.UpdatedAt),
             ("key_id", hasKeys ? (long?)webhook.KeyId : null),
             ("ciphertext", hasKeys ? webhook.Ciphertext : null),
+            ("import_id", import),
         ];
     }
 

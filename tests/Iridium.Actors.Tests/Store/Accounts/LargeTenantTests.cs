@@ -1,6 +1,9 @@
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Features.Archives;
 using Iridium.Actors.Features.Events;
+using Iridium.Actors.Features.RateLimits;
+using Iridium.Actors.Features.Secrets;
+using Iridium.Actors.Features.Tokens;
 using Iridium.Runtime.Runs;
 
 namespace Iridium.Actors.Tests.Store;
@@ -325,6 +328,47 @@ public sealed class LargeTenantTests : StoreTest
         AssertEmpty("token WHERE state = 'active'", "secret", "webhook");
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Many_credentials_are_imported_entirely_or_not_at_all(bool isPublished)
+    {
+        const int Count = 900;
+        string large = new('x', 20_000);
+        StoredSecret Secret(string name) => new(Tenant, name, $"/{name}", large, Now) { KeyId = 1, Ciphertext = [1] };
+        await AddTokenAsync("t1");
+        await AddTokenAsync("revoked elsewhere");
+        Assert.True(await DeleteTenantAsync());
+        await AddTokenAsync("own");
+        await Store.Secrets.SetAsync(Secret("s1"), maxStoredBytes: null);
+        var settings = new TenantSettings(
+            new(),
+            new(),
+            [.. Enumerable.Range(1, Many).Select(i => new StoredRateLimit($"r{i}", Tenant, new() { PerSecond = 1 }))],
+            [.. Enumerable.Range(1, Many).Select(i => Token($"t{i}"))],
+            [.. Enumerable.Range(1, Count).Select(i => Secret($"s{i}"))],
+            [.. Enumerable.Range(1, 100).Select(i => Secret($"w{i}"))]
+        );
+
+        await using (var import = new ImportSession(Store.Database, Tenant, new()) { Settings = settings })
+        {
+            await import.BeginAsync(default);
+            if (isPublished)
+                Assert.StartsWith("The secret 's1' exists here already", Assert.Single(await import.PublishAsync()));
+            else
+            {
+                await import.StageSettingsAsync();
+                await Store.Secrets.SetAsync(Secret("s2") with { Host = "other" }, maxStoredBytes: null);
+                await AddWebhookAsync("w2");
+            }
+        }
+
+        string[] kinds = ["token WHERE state = 'active'", "secret", "webhook", "rate_limit"];
+        long[] expected = isPublished ? [Many + 1, Count, 100, Many] : [1, 2, 1, 0];
+        Assert.Equal(expected, kinds.Select(kind => Database.Count($"iridium_{kind}")));
+        Assert.Equal(1, Database.Count("iridium_token WHERE state = 'revoked'"));
+    }
+
     [Fact]
     public async Task A_failure_group_can_have_many_versions()
     {
@@ -389,7 +433,9 @@ public sealed class LargeTenantTests : StoreTest
         return Assert.Single(await Store.Jobs.ListRunningAsync());
     }
 
-    private Task AddTokenAsync(string id)
+    private Task AddTokenAsync(string id) => Store.Tokens.AddAsync(Token(id));
+
+    private static TokenRecord Token(string id)
     {
         var token = new AccessToken
         {
@@ -401,7 +447,7 @@ public sealed class LargeTenantTests : StoreTest
             ExpiresAt = null,
             IsRevoked = false,
         };
-        return Store.Tokens.AddAsync(new(token, [1]));
+        return new(token, [1]);
     }
 
     private Task AddWebhookAsync(string name) =>

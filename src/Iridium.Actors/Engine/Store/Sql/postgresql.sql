@@ -166,6 +166,7 @@ CREATE TABLE iridium_token (
     expires_at TIMESTAMPTZ,
     state TEXT NOT NULL,                    -- If its tenant moves back, 'tenant_deleted' becomes 'active' again.
     secret_hash BYTEA NOT NULL,
+    import_id BIGINT,                       -- The import that has written it. If that is abandoned, it takes the row back.
     UNIQUE (tenant, id),
     CHECK (state IN ('active', 'revoked', 'tenant_deleted'))
     -- Erasure ignores tenant, id, name, secret_hash.
@@ -180,6 +181,7 @@ CREATE TABLE iridium_secret (
     updated_at TIMESTAMPTZ NOT NULL,
     key_id BIGINT NOT NULL,                 -- Which key of the nodes' configuration has encrypted it.
     ciphertext BYTEA NOT NULL,
+    import_id BIGINT,                       -- As for a token.
     PRIMARY KEY (tenant, name)
     -- Erasure ignores name, host, placement, ciphertext.
 );
@@ -194,6 +196,7 @@ CREATE TABLE iridium_webhook (
     key_id BIGINT,
     ciphertext BYTEA,                       -- Its signing keys, if it has any, encrypted as a secret is.
     activity TEXT,                          -- Counts and the latest deliveries, in JSON of a bounded size.
+    import_id BIGINT,                       -- As for a token.
     PRIMARY KEY (tenant, name)
     -- Erasure ignores name, path, scheme, ciphertext, activity.
 );
@@ -203,6 +206,7 @@ CREATE TABLE iridium_rate_limit (
     tenant BIGINT REFERENCES iridium_tenant (id) ON DELETE CASCADE,
     name TEXT COLLATE "C" NOT NULL,
     definition TEXT NOT NULL,               -- In JSON.
+    import_id BIGINT,                       -- As for a token.
     UNIQUE (tenant, name)
     -- Erasure ignores name, definition.
 );

@@ -153,6 +153,7 @@ CREATE TABLE iridium_token (
     expires_at TIMESTAMP,
     state TEXT NOT NULL,                    -- If its tenant moves back, 'tenant_deleted' becomes 'active' again.
     secret_hash BLOB NOT NULL,
+    import_id INTEGER,                      -- The import that has written it. If that is abandoned, it takes the row back.
     UNIQUE (tenant, id),
     CHECK (state IN ('active', 'revoked', 'tenant_deleted'))
 );
@@ -166,6 +167,7 @@ CREATE TABLE iridium_secret (
     updated_at TIMESTAMP NOT NULL,
     key_id INTEGER NOT NULL,                -- Which key of the nodes' configuration has encrypted it.
     ciphertext BLOB NOT NULL,
+    import_id INTEGER,                      -- As for a token.
     PRIMARY KEY (tenant, name)
 );
 
@@ -179,6 +181,7 @@ CREATE TABLE iridium_webhook (
     key_id INTEGER,
     ciphertext BLOB,                        -- Its signing keys, if it has any, encrypted as a secret is.
     activity TEXT,                          -- Counts and the latest deliveries, in JSON of a bounded size.
+    import_id INTEGER,                      -- As for a token.
     PRIMARY KEY (tenant, name)
 );
 
@@ -187,6 +190,7 @@ CREATE TABLE iridium_rate_limit (
     tenant INTEGER REFERENCES iridium_tenant (id) ON DELETE CASCADE,
     name TEXT NOT NULL,
     definition TEXT NOT NULL,               -- In JSON.
+    import_id INTEGER,                      -- As for a token.
     UNIQUE (tenant, name)
 );
 
