@@ -288,6 +288,25 @@ public sealed class LargeRowTests : StoreTest
     }
 
     [Fact]
+    public async Task Snapshots_that_share_a_transaction_leave_large_segments_to_the_sweep()
+    {
+        Options.MaxHistoryBytes = 0;
+        ProgramRecord[] programs = await Task.WhenAll(
+            Enumerable.Range(0, Rows).Select(name => CreateAsync($"p{name}"))
+        );
+        foreach (ProgramRecord program in programs)
+            await CommitAsync(Append(program, 2) with { Entry = Entry(2, RowBytes), Snapshot = Entry(2) });
+        ProgramCommit[] commits = [.. programs.Select(program => Append(program, 3) with { Snapshot = Entry(3) })];
+
+        await Task.WhenAll(await QueueTogetherAsync(commits));
+
+        // PostgreSQL writes a tenant's commits in two lanes, so some of them don't wait for the others.
+        Assert.InRange(Database.Count("iridium_journal WHERE sequence = 2 AND length(data) > 1000"), 1, Rows - 1);
+        await SweepAsync(Now);
+        Assert.Equal(0, Database.Count("iridium_journal WHERE length(data) > 1000"));
+    }
+
+    [Fact]
     public async Task Pruning_keeps_up_with_runs_that_have_large_arguments()
     {
         ProgramRecord program = await CreateAsync("p");

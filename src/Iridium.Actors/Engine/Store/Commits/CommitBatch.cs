@@ -27,6 +27,9 @@ namespace Iridium.Actors.Engine.Store;
 /// </param>
 internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions options, Predicate<OriginKey> wasStored)
 {
+    /// <summary>What it may still prune. Hundreds of small snapshots could each free megabytes.</summary>
+    private long _roomToPrune = 3 * TransactionSize.Page;
+
     public async ValueTask<bool> WriteAsync(List<PendingCommit> commits, CommitMode mode)
     {
         transaction.KeepPlans();
@@ -263,7 +266,10 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
                 long after = failed?.Rows[0].WholeStart ?? bounds.Rows[0].Previous;
                 HistoryRetention.Pin(transaction, instance, after, snapshot.SequenceNr, maxPinned, cutoff);
             }
-            HistoryRetention.Prune(transaction, instance, bounds.Rows, waiting?.Rows[0]);
+            long cost = bounds.Rows[0].Start == 0 ? 0 : Math.Min(bounds.Rows[0].Cost, TransactionSize.Page);
+            bool hasRoom = cost <= _roomToPrune;
+            _roomToPrune -= hasRoom ? cost : 0;
+            HistoryRetention.Prune(transaction, instance, bounds.Rows, waiting?.Rows[0], hasRoom);
         };
 
         SqlQuery<HistoryBounds>? FindSince(DateTimeOffset? start) =>

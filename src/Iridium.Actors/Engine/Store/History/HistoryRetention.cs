@@ -10,12 +10,14 @@ namespace Iridium.Actors.Engine.Store;
 /// <param name="ByAge">The latest that is older than the age limit.</param>
 /// <param name="NextAt">The time of the earliest that is within the age limit, unless that is the latest.</param>
 /// <param name="Cutoff">The age limit.</param>
+/// <param name="Cost">Of all the history that the program has ever written; see <see cref="FairQueue.CostOf"/>.</param>
 internal sealed record HistoryBounds(
     long Previous,
     long? BySize,
     long ByAge,
     DateTimeOffset? NextAt,
-    DateTimeOffset Cutoff
+    DateTimeOffset Cutoff,
+    long Cost
 )
 {
     public long Start => Math.Min(Previous, Math.Max(BySize ?? Previous, ByAge));
@@ -81,7 +83,7 @@ internal static class HistoryRetention
                 COALESCE((SELECT MAX(a.sequence) FROM iridium_snapshot a
                     WHERE {Owned.By(instance)} AND a.sequence < COALESCE((SELECT s.sequence {firstRecent}),
                         latest.sequence)), 0) AS by_age,
-                (SELECT s.written_at {firstRecent}) AS next_at
+                (SELECT s.written_at {firstRecent}) AS next_at, latest.sequence, latest.total
             FROM (SELECT sequence, bytes_before + length(data) AS total FROM iridium_snapshot
                 WHERE {Owned.By(instance)}
                 ORDER BY sequence DESC LIMIT 1) latest
@@ -91,7 +93,8 @@ internal static class HistoryRetention
                 row.LongOrNull("by_size"),
                 row.Long("by_age"),
                 row.TimeOrNull("next_at"),
-                cutoff
+                cutoff,
+                FairQueue.CostOf(row.Long("sequence"), row.Long("total"))
             )
         );
     }
@@ -146,18 +149,20 @@ internal static class HistoryRetention
     /// The bounds for the start of the oldest call that waits. A retry needs the history from there, so it is kept if
     /// it fits their size limit.
     /// </param>
+    /// <param name="hasRoom">False to leave the page to the sweep, or to the program's next snapshot.</param>
     public static void Prune(
         SqlTransaction transaction,
         long instance,
         List<HistoryBounds> found,
-        HistoryBounds? waiting = null
+        HistoryBounds? waiting = null,
+        bool hasRoom = true
     )
     {
         if (found is not [{ Previous: > 0 } bounds])
             return;
         long historyEnd = Math.Min(bounds.Previous, waiting?.WholeStart ?? long.MaxValue);
         DateTimeOffset? nextAt = historyEnd < bounds.Start ? waiting!.NextAt : bounds.NextAt;
-        SqlText hasMore = DeletePage(transaction, instance, bounds, historyEnd);
+        SqlText hasMore = hasRoom ? DeletePage(transaction, instance, bounds, historyEnd) : (SqlText)$"TRUE";
         transaction.Add(
             $"""
             UPDATE iridium_program SET oldest_at = CASE WHEN {hasMore} THEN {DateTimeOffset.UnixEpoch} ELSE COALESCE(
