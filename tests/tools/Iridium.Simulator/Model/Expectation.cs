@@ -7,6 +7,9 @@ namespace Iridium.Simulator.Model;
 /// </remarks>
 internal sealed class Expectation(Subject initial)
 {
+    /// <summary>Only a look at the runs rules states out. Without one, a seed can compute for minutes.</summary>
+    public const int MaxStates = 100;
+
     public List<Subject> States { get; private set; } = [initial];
 
     /// <param name="attempts">How often it was tried. Those that have failed may have taken effect too.</param>
@@ -26,8 +29,12 @@ internal sealed class Expectation(Subject initial)
     public bool TrySettle(string[] facts, TimeSpan now)
     {
         List<Subject> matching = States.FindAll(state => Distance(state, facts) == 0);
-        return matching.Exists(state => IsAtRest(state, now))
-            && TryKeep(matching.ConvertAll(state => state.BoundTimers(now)));
+        if (!matching.Exists(state => IsAtRest(state, now)))
+            return false;
+        States = matching.ConvertAll(state => state.BoundTimers(now));
+        if (States.Count > MaxStates)
+            MergeAmbiguities();
+        return true;
     }
 
     /// <summary>Compares facts with the nearest state in which nothing more must happen.</summary>
@@ -49,6 +56,21 @@ internal sealed class Expectation(Subject initial)
         foreach (string other in others)
             rest.Remove(other);
         return [.. rest];
+    }
+
+    /// <summary>Makes each finished event ambiguous in all states if it is so in one, which allows more.</summary>
+    /// <remarks>No look at the runs tells those states apart, so each such event would multiply them.</remarks>
+    private void MergeAmbiguities()
+    {
+        HashSet<string> ids =
+        [
+            .. States.SelectMany(state => state.Log).Where(one => one.IsAmbiguous).Select(one => one.Id),
+        ];
+        ids.ExceptWith(States.SelectMany(state => state.Waiting).Select(one => one.Event));
+        States = [.. States.Select(state => ids.Aggregate(state, Blur)).Distinct()];
+
+        static Subject Blur(Subject state, string id) =>
+            state.Change(id, one => one with { IsAmbiguous = true, Changes = 2, Missed = "" });
     }
 
     private bool TryKeep(List<Subject> states)

@@ -14,9 +14,6 @@ internal sealed class Customer(Simulation world, Clients clients, string name) :
     /// <summary>The model's states multiply with each waiting handler and each timer.</summary>
     private const int MaxUndecided = 5;
 
-    /// <summary>Only a look at the runs rules states out. Without one, a seed can compute for minutes.</summary>
-    private const int MaxStates = 100;
-
     private const string OfTenant = "tenant = (SELECT id FROM iridium_tenant WHERE name = $1)";
 
     private readonly List<Release> _releases = [];
@@ -80,7 +77,7 @@ internal sealed class Customer(Simulation world, Clients clients, string name) :
             {
                 Func<Ticket, Task> operation = Random.Chance(0.5) ? PublishAsync : Random.Pick(habits);
                 await operation(Random.Pick(_tickets));
-                if (_tickets.Any(ticket => ticket.Model.States.Count > MaxStates))
+                if (_tickets.Any(ticket => ticket.Model.States.Count > Expectation.MaxStates))
                     await SettleAsync();
                 await World.DelayAsync(0.002, 2);
             }
