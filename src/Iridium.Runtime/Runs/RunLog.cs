@@ -24,6 +24,9 @@ internal sealed class RunLog(ProgramRuntime runtime)
     /// <summary>A timer costs little fuel, and its row must not make a commit that other tenants wait for.</summary>
     private const int MaxUntaken = 500;
 
+    /// <summary>The same for the arguments that runs keep. Each failed send can have megabytes.</summary>
+    private const int MaxUntakenBytes = 1 << 20;
+
     /// <summary>The calls in progress. One that is missing is older than the snapshot, and may be listed.</summary>
     private readonly Dictionary<long, (long OutputStart, bool IsListed)> _started = [];
 
@@ -37,6 +40,7 @@ internal sealed class RunLog(ProgramRuntime runtime)
 
     private readonly long _restoredOutputEnd = runtime.Output.End;
     private Call? _running;
+    private long _untakenBytes;
 
     /// <summary>No later send has been listed as waiting, by this activation or by an earlier one.</summary>
     private long _latestListedSend = runtime.Host.Schedule.Messages;
@@ -45,7 +49,7 @@ internal sealed class RunLog(ProgramRuntime runtime)
     public bool ListsAll { get; set; }
 
     /// <summary>Whether the program must pause until its next commit has been taken.</summary>
-    public bool IsFull => _changed.Count >= MaxUntaken && runtime.NeedsCommit;
+    public bool IsFull => (_changed.Count >= MaxUntaken || _untakenBytes >= MaxUntakenBytes) && runtime.NeedsCommit;
 
     public static ProgramRun Describe(ProgramRuntime program, Call call, long outputStart)
     {
@@ -161,7 +165,7 @@ internal sealed class RunLog(ProgramRuntime runtime)
     {
         _unlisted.Remove(ProgramRun.KeyOf(call), out Call? whole);
         if (Report(whole ?? call, hasFailed: result.Failure != 0) is { } run)
-            _changed[run.Key] = End(runtime, run, call, result);
+            Put(End(runtime, run, call, result));
         _started.Remove(ProgramRun.KeyOf(call));
         if (_running is not null && ProgramRun.KeyOf(_running) == ProgramRun.KeyOf(call))
             _running = null;
@@ -269,6 +273,7 @@ internal sealed class RunLog(ProgramRuntime runtime)
         NoteRunningCall();
         ProgramRun[] taken = _changed.Count == 0 ? [] : [.. _changed.Values];
         _changed.Clear();
+        _untakenBytes = 0;
         return taken;
     }
 
@@ -281,7 +286,11 @@ internal sealed class RunLog(ProgramRuntime runtime)
     /// <summary>Returns whether a program or a client has sent a call, and does not wait for its result.</summary>
     private static bool IsSend(Call call) => call.Sender != 0 && CanBeRedelivered(call);
 
-    private void Put(ProgramRun run) => _changed[run.Key] = run;
+    private void Put(ProgramRun run)
+    {
+        _changed[run.Key] = run;
+        _untakenBytes += run.Call?.Length ?? 0;
+    }
 
     /// <remarks>If one of these failed in a later activation, nothing but its row would have its arguments.</remarks>
     private void ListUnfinished()
@@ -332,7 +341,7 @@ internal sealed class RunLog(ProgramRuntime runtime)
         if (!(isListed || hasFailed) || !runtime.Journal.IsAtEnd)
             return null;
         if (!_changed.TryGetValue(key, out ProgramRun? run))
-            _changed[key] = run = Describe(runtime, call, outputStart);
+            Put(run = Describe(runtime, call, outputStart));
         return run;
     }
 }

@@ -249,6 +249,33 @@ public sealed class TimerRunTests : EventTest
         Assert.Equal(0, Database.Count("iridium_program WHERE reserved_until IS NOT NULL"));
     }
 
+    [Tests.Store.SqliteFact]
+    public async Task Failed_sends_with_large_arguments_pause_their_program_until_they_are_committed()
+    {
+        await StartNodeAsync();
+        await DeployAsync(
+            "app",
+            Booking
+                + """
+                def start(): send(fail, bytes(300_000), 199)
+                def fail(data, left):
+                    if left: send(fail, data, left - 1)
+                    raise ValueError
+                """
+        );
+        Database.Execute(
+            """
+            CREATE TABLE sizes (bytes INTEGER);
+            CREATE TRIGGER measure AFTER INSERT ON iridium_surplus BEGIN INSERT INTO sizes VALUES (length(NEW.data)); END
+            """
+        );
+
+        await Instance.Call("start");
+
+        await Until(() => Database.Count("iridium_run WHERE status = 'failed'") == 200);
+        Assert.Equal(0, Database.Count($"sizes WHERE bytes > {TransactionSize.Page}"));
+    }
+
     [Fact]
     public async Task An_event_is_kept_for_a_week_after_its_timer_has_run()
     {
