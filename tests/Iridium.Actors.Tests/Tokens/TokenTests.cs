@@ -93,6 +93,23 @@ public sealed class TokenTests : StoreTest
         Assert.NotNull(await Tokens.ValidateAsync(newer.Secret));
     }
 
+    [Fact]
+    public async Task A_token_that_is_revoked_during_an_abandoned_import_stays_revoked()
+    {
+        IssuedToken token = await Tokens.CreateAsync("leaked", IridiumRoles.Call, Tenant);
+        TenantSettings settings = await TenantSettings.ReadAsync(Store, (await Store.Tenants.FindAsync(Tenant))!);
+        await DeleteTenantAsync();
+        await using (var import = new ImportSession(Store.Database, Tenant, new()) { Settings = settings })
+        {
+            await import.BeginAsync(default);
+            await import.StageSettingsAsync();
+            await Tokens.RevokeAsync(token.Token.Id);
+        }
+
+        Assert.Single(await MoveBackAsync(settings));
+        Assert.Null(await Tokens.ValidateAsync(token.Secret));
+    }
+
     private async Task<List<string>> MoveBackAsync(TenantSettings settings)
     {
         await DeleteTenantAsync();

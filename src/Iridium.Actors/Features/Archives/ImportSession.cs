@@ -82,7 +82,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
                 page.Where((_, i) => inserts[i].Changes == 0).Select(row => row.Omission).OfType<string>()
             );
         }
-        while (await StepAsync(settings.Revocation(tenant).TakePageAsync).ConfigureAwait(false))
+        while (await StepAsync(settings.Revocation(tenant, _id).TakePageAsync).ConfigureAwait(false))
             continue;
         return omissions;
     }

@@ -53,11 +53,13 @@ internal sealed record TenantSettings(
     /// <summary>Returns the changes that take back the credentials of an abandoned import.</summary>
     public static RowChange[] Withdrawal(long tenant, long import)
     {
-        SqlText tokens = $"tenant = (SELECT name FROM iridium_tenant WHERE id = {tenant}) AND import_id = {import}";
+        SqlText tokens = $"tenant = (SELECT name FROM iridium_tenant WHERE id = {tenant})";
+        SqlText undo = $"state = 'tenant_deleted', changed_by = NULL";
         SqlText rows = $"tenant = {tenant} AND import_id = {import}";
         return
         [
-            new("iridium_token", SqlText.Empty, $"{tokens} AND state = 'active'", $"state = 'tenant_deleted'"),
+            new("iridium_token", SqlText.Empty, $"{tokens} AND import_id = {import}"),
+            new("iridium_token", SqlText.Empty, $"{tokens} AND changed_by = {import}", undo),
             new("iridium_webhook", SqlText.Empty, rows),
             new("iridium_secret", SqlText.Empty, rows),
             new("iridium_rate_limit", SqlText.Empty, rows),
@@ -89,7 +91,7 @@ internal sealed record TenantSettings(
             yield return (
                 $"""
                 {TokenTable.Insert(token, import)} ON CONFLICT (id) DO UPDATE SET state = excluded.state,
-                    import_id = CASE WHEN iridium_token.state = 'active' THEN iridium_token.import_id ELSE {import} END
+                    changed_by = CASE iridium_token.state WHEN 'active' THEN iridium_token.changed_by ELSE {import} END
                 WHERE iridium_token.tenant = excluded.tenant AND iridium_token.secret_hash = excluded.secret_hash
                     AND iridium_token.state <> 'revoked'
                 """,
@@ -112,7 +114,7 @@ internal sealed record TenantSettings(
     /// They were revoked elsewhere, and an older archive must not revive them either. A token that is newer than the
     /// archive stays invalid, until the archive that has it is imported.
     /// </remarks>
-    public RowChange Revocation(string tenant) =>
+    public RowChange Revocation(string tenant, long import) =>
         new(
             "iridium_token",
             SqlText.Empty,
@@ -120,6 +122,6 @@ internal sealed record TenantSettings(
             tenant = {tenant} AND state = 'tenant_deleted'
                 {SqlText.If(ExportedAt is not null, $"AND created_at <= {ExportedAt}")}
             """,
-            $"state = 'revoked'"
+            $"state = 'revoked', changed_by = {import}"
         );
 }

@@ -53,7 +53,7 @@ internal sealed class TokenTable(SqlDatabase database)
         database.ExecuteAsync(
             NodeTask.Authentication,
             "token",
-            $"UPDATE iridium_token SET state = 'revoked' WHERE id = {id}"
+            $"UPDATE iridium_token SET state = 'revoked', import_id = NULL, changed_by = NULL WHERE id = {id}"
         );
 
     public static RowChange Revocation(string tenant) =>

@@ -366,7 +366,9 @@ public sealed class LargeTenantTests : StoreTest
         string[] kinds = ["token WHERE state = 'active'", "secret", "webhook", "rate_limit"];
         long[] expected = isPublished ? [Many + 1, Count, 100, Many] : [1, 2, 1, 0];
         Assert.Equal(expected, kinds.Select(kind => Database.Count($"iridium_{kind}")));
-        Assert.Equal(1, Database.Count("iridium_token WHERE state = 'revoked'"));
+        string others = isPublished ? "state = 'revoked'" : "state = 'tenant_deleted'";
+        Assert.Equal(isPublished ? Many + 2 : 3, Database.Count("iridium_token"));
+        Assert.Equal(isPublished ? 1 : 2, Database.Count($"iridium_token WHERE {others}"));
     }
 
     [Fact]

@@ -166,7 +166,8 @@ CREATE TABLE iridium_token (
     expires_at TIMESTAMPTZ,
     state TEXT NOT NULL,                    -- If its tenant moves back, 'tenant_deleted' becomes 'active' again.
     secret_hash BYTEA NOT NULL,
-    import_id BIGINT,                       -- The import that has written it. If that is abandoned, it takes the row back.
+    import_id BIGINT,                       -- The import that has added it. If that is abandoned, it removes the row.
+    changed_by BIGINT,                      -- The import that has found it 'tenant_deleted', and would put that back.
     UNIQUE (tenant, id),
     CHECK (state IN ('active', 'revoked', 'tenant_deleted'))
     -- Erasure ignores tenant, id, name, secret_hash.
@@ -450,6 +451,8 @@ CREATE TABLE iridium_surplus (
     PRIMARY KEY (tenant, instance)
     -- Erasure deletes data.
 );
+-- Reading a page of a compressed value would decompress all pages before it.
+ALTER TABLE iridium_surplus ALTER COLUMN data SET STORAGE EXTERNAL;
 
 -- What programs have printed.
 CREATE TABLE iridium_output (

@@ -153,7 +153,8 @@ CREATE TABLE iridium_token (
     expires_at TIMESTAMP,
     state TEXT NOT NULL,                    -- If its tenant moves back, 'tenant_deleted' becomes 'active' again.
     secret_hash BLOB NOT NULL,
-    import_id INTEGER,                      -- The import that has written it. If that is abandoned, it takes the row back.
+    import_id INTEGER,                      -- The import that has added it. If that is abandoned, it removes the row.
+    changed_by INTEGER,                     -- The import that has found it 'tenant_deleted', and would put that back.
     UNIQUE (tenant, id),
     CHECK (state IN ('active', 'revoked', 'tenant_deleted'))
 );
