@@ -111,6 +111,45 @@ public sealed class CommitSizeTests : StoreTest
         Assert.InRange(with.Stored - without.Stored, size, 2 * size);
     }
 
+    [Theory]
+    [InlineData("deployment")]
+    [InlineData("tenant")]
+    public async Task A_deletion_between_two_pages_drops_the_surplus(string scope)
+    {
+        ProgramRecord program = await CreateAsync("app/1", of: await DeployAsync("app"));
+        await Store.Writer.CommitAsync(Append(program, 2) with { Runs = [.. Numbers[..3000].Select(Run)] });
+
+        JobRecord? job = await (
+            scope == "tenant"
+                ? Store.DeletionJobs.DeleteTenantAsync(Tenant, null, Now)
+                : Store.DeletionJobs.DeleteDeploymentAsync(Tenant, "app", null, Now)
+        );
+        await Store.History.LoadAsync(program).WaitAsync(TimeSpan.FromSeconds(20));
+        await FinishAsync(job);
+
+        Assert.Equal((0, 0), (Count("program"), Count("surplus")));
+        Assert.Equal(0, Count("run WHERE deployment = '' OR status = 'waiting'"));
+    }
+
+    [Fact]
+    public async Task Commits_that_share_a_transaction_are_weighed_with_the_texts_of_their_runs()
+    {
+        ProgramRecord[] programs = await Task.WhenAll(Enumerable.Range(0, 8).Select(name => CreateAsync($"p{name}")));
+        ProgramRun Failed(long key) =>
+            Run(key) with
+            {
+                Status = RunStatus.Failed,
+                EndedAt = Now,
+                Traceback = new('語', 2000),
+            };
+        // An even key could make the commit prune runs, which would weigh more than its texts.
+        ProgramRun[] runs = [.. Numbers[..450].Select(number => Failed(2 * number + 1))];
+
+        await Task.WhenAll(await QueueTogetherAsync([.. programs.Select(one => Append(one, 2) with { Runs = runs })]));
+
+        Assert.Equal(8 * 450, Count("run"));
+    }
+
     [Fact]
     public async Task The_retry_of_a_closed_run_fences_its_whole_commit()
     {

@@ -1,3 +1,4 @@
+using System.Text;
 using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Failures;
 using Iridium.Runtime.Runs;
@@ -21,8 +22,9 @@ internal sealed record CommitPage(
 )
 {
     /// <summary>The condition that a program <c>p</c> has pages left.</summary>
+    /// <remarks>Nobody writes those of a deleted tenant or deployment, whose names are gone.</remarks>
     public static readonly SqlText AreLeft = $"""
-        (p.closure IS NOT NULL
+        (p.closure IS NOT NULL AND (SELECT own.deleted_by FROM iridium_origin own WHERE own.id = p.origin) IS NULL
             AND (SELECT 1 FROM iridium_surplus s WHERE s.tenant = p.tenant AND s.instance = p.instance) IS NOT NULL)
         """;
 
@@ -122,12 +124,26 @@ internal sealed record CommitPage(
             Failures = Failures,
         };
 
-    private static long CostOf(object row) =>
+    /// <summary>Returns the size of the texts of a row, which its program chooses.</summary>
+    public static long TextBytesOf(object row) =>
         row switch
         {
-            ProgramRun run => FairQueue.CostOf(2, (run.Call?.Length ?? run.CallBytes) + (long)run.Traceback.Length),
+            ProgramRun run => run.Cause.CalculateSize() + BytesOf(run.Outcome) + BytesOf(run.Traceback),
+            StoredResult result => BytesOf(result.Key),
+            OutputChunk chunk => BytesOf(chunk.Text),
+            FailureOccurrence failure => BytesOf(failure.Type) + BytesOf(failure.Place.File) + BytesOf(failure.Message),
+            _ => 0,
+        };
+
+    private static long BytesOf(string text) => Encoding.UTF8.GetByteCount(text);
+
+    private static long CostOf(object row) =>
+        TextBytesOf(row)
+        + row switch
+        {
+            ProgramRun run => FairQueue.CostOf(2, run.Call?.Length ?? run.CallBytes),
             StoredResult result => FairQueue.CostOf(1, result.Data.Length),
-            OutputChunk chunk => FairQueue.CostOf(1, chunk.Text.Length),
+            OutputChunk => FairQueue.CostOf(1, bytes: 0),
             _ => FairQueue.CostOf(2, bytes: 0),
         };
 }

@@ -25,7 +25,7 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
             };
         if (IsPacked)
         {
-            HistoryBytes = 2 * RowBytes + commit.Packing!.Instance.Length;
+            HistoryBytes = 2 * RowBytes + commit.Packing!.Instance.Length + commit.Runs.Sum(CommitPage.TextBytesOf);
             Bytes = HistoryBytes;
             return;
         }
@@ -35,12 +35,13 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
             Snapshot = PackedEntry.Pack(Instance, snapshot, compress: true);
         Bytes = (long)(Entry?.Data.Length ?? 0) + (Snapshot?.Data.Length ?? 0);
         if (commit.Output.Count > 0)
-            HistoryBytes = commit.Output.Sum(chunk => RowBytes + chunk.Text.Length);
+            HistoryBytes = commit.Output.Sum(chunk => RowBytes + CommitPage.TextBytesOf(chunk));
         if (commit.Results.Count > 0)
-            Bytes += commit.Results.Sum(result => RowBytes + result.Key.Length + result.Data.Length);
+            Bytes += commit.Results.Sum(result => RowBytes + CommitPage.TextBytesOf(result) + result.Data.Length);
         Bytes += RowBytes * (commit.SettledHostCalls.Count + commit.AnsweredHostCalls.Count);
         Bytes += 2 * RowBytes * (commit.Failures.Count + commit.CallWatches.Count + commit.AcceptedEvents.Count);
-        HistoryBytes += 3 * RowBytes * commit.Runs.Count;
+        Bytes += commit.Failures.Sum(CommitPage.TextBytesOf);
+        HistoryBytes += commit.Runs.Sum(run => 2 * RowBytes + CommitPage.TextBytesOf(run));
         Bytes += HistoryBytes + commit.Runs.Sum(run => (long)(run.Call?.Length ?? 0));
         if (commit.OriginBlobs is { } blobs)
             Bytes += blobs.Sum(blob => (long)blob.Length);

@@ -108,13 +108,11 @@ internal sealed record Closure(ForcedEnd Ending = ForcedEnd.None, string? Reason
         var found = await transaction.QueryAsync(query, row => (row.Bytes("closure"), row.Bool("is_visible")));
         (byte[] json, bool isVisible) = found[0];
         Closure stored = JsonSerializer.Deserialize<Closure>(json)!;
-        // A deleted deployment has closed the runs of its names already, and has no successors.
-        return stored.Ending == ForcedEnd.Replacement && !isVisible
-            ? stored with
-            {
-                Ending = ForcedEnd.Deletion,
-            }
-            : stored;
+        if (isVisible)
+            return stored;
+        // A deleted deployment has closed the runs of its names already, and has no successors. Its surplus is purged.
+        ForcedEnd ending = stored.Ending == ForcedEnd.Replacement ? ForcedEnd.Deletion : stored.Ending;
+        return stored with { Ending = ending, PageBounds = [] };
     }
 
     /// <summary>Returns whether it is a program's stored closure, and so is certain to be finished.</summary>
