@@ -41,6 +41,7 @@ public sealed class EventCommandTests(DaemonTenant daemon) : IClassFixture<Daemo
         Assert.Matches("rules/s +note +3 +cancelled +- +It was discarded", await RunAsync("runs", "--event", "3"));
         Assert.Contains("1 event", await RunAsync("redeliver", "rules", "--since", "1h", "--dry-run"));
         Assert.Equal("Queued 1 event.", await RunAsync("redeliver", "rules", "--subject", "s", "--yes"));
+        Assert.EndsWith("add --again.", await RunAsync("redeliver", "rules", "--subject", "other", "--yes"));
         Assert.Equal("rules is paused. It has 1 unfinished run.", await RunAsync("deployments", "pause", "rules"));
         Assert.Matches("rules +1 +paused", await RunAsync("deployments"));
         Assert.StartsWith("rules is active.", await RunAsync("deployments", "activate", "rules"));

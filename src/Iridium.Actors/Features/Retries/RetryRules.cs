@@ -16,7 +16,7 @@ internal static class RetryRules
             { Origin.Kind: not ProgramKind.Service } => "it is a one-shot program, and has no calls",
             { State.Status.IsFinal: true } when program.Id.Deployment != program.Origin.Deployment =>
                 "it has ended, and a child has no successor, so its failed calls and timers can only be dismissed",
-            { State.Status.IsFinal: true } => "it has ended",
+            { State.Status.IsFinal: true } => "it has ended, so its failed runs can only be redelivered or dismissed",
             { State.Status: ProgramStatus.Faulted } => "it is faulted, and must be resumed first",
             { Suspension: not null } => "it is suspended, and must be resumed first",
             { State.ReservedUntil: not null } => "it is being restored",

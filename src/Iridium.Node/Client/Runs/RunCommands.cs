@@ -87,7 +87,10 @@ internal static class RunCommands
             Received<JobDescription> started = await JobCommands.StartAsync(session, HttpMethod.Post, path, body);
             await JobCommands.FollowAsync(session, started, session.Get(noWait), completed =>
             {
-                session.Print(completed, job => $"Queued {ClientSession.Count(job.Succeeded, "event")}.");
+                session.Print(completed, job =>
+                    $"Queued {ClientSession.Count(job.Succeeded, "event")}."
+                    + (job.Succeeded > 0 || body.Again ? "" : " To start failed runs anew, add --again.")
+                );
                 return Task.CompletedTask;
             });
         }
