@@ -57,7 +57,7 @@ internal sealed record Booking(string Id, Form Form, Chore[] Chores)
 
         foreach (RunVersion run in runs.SelectMany(run => run).Where(run => run.Status == RunStatus.Cancelled))
         {
-            if (IsTakenBack(run) ? Count(RunStatus.Retried) == 0 : !MayBeCancelled || run.Outcome is "")
+            if (IsTakenBack(run) ? !WasRetried(run.Program) : !MayBeCancelled || run.Outcome is "")
                 yield return $"A run is cancelled only if someone has stopped it, and says who, but {run}";
         }
         foreach (var same in effects.GroupBy(effect => (effect.What, effect.Draw)))
@@ -97,6 +97,10 @@ internal sealed record Booking(string Id, Form Form, Chore[] Chores)
             if (isTimer && !own.Any(run => run.HasEvent))
                 yield return $"A timer is a run of the event that has set it, but '{Id} {chore}' is not";
         }
+
+        // A retry rewinds its whole instance, and so also the handler of another event that overlaps the failed one.
+        bool WasRetried(string program) =>
+            history.SelectMany(run => run).Any(run => run.Program == program && run.Status == RunStatus.Retried);
 
         // A redelivery can use a row again, so this counts how often a run has got a status.
         int Count(RunStatus status) =>
