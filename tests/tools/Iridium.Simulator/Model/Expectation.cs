@@ -37,6 +37,12 @@ internal sealed class Expectation(Subject initial)
         return true;
     }
 
+    /// <summary>Whether a timer has yet to fire. One that is overdue in a state may be held in another.</summary>
+    public bool AwaitsTimer(TimeSpan now) =>
+        States.Exists(state =>
+            IsAtRest(state, now) && state.Runs.Any(run => run.Timer is not null && !(run.IsOfInstance && state.IsHeld))
+        );
+
     /// <summary>Compares facts with the nearest state in which nothing more must happen.</summary>
     public string Explain(string[] facts, TimeSpan now)
     {

@@ -8,8 +8,13 @@ internal sealed class StoreChecks(Simulation world, Clients clients)
 {
     public const string RunningJobs = "SELECT COUNT(*) FROM iridium_job WHERE ended_at IS NULL";
 
-    private const string Overdue =
-        "SELECT COUNT(*) FROM iridium_program WHERE wake_at < {now} - 50000000 OR status = 'stalled'";
+    /// <summary>An ended instance whose activation the disabling has interrupted stays due while that lasts.</summary>
+    private const string Overdue = """
+        SELECT COUNT(*) FROM iridium_program p WHERE status = 'stalled' OR (wake_at < {now} - 50000000
+            AND NOT (ended_at IS NOT NULL AND EXISTS (
+                SELECT 1 FROM iridium_origin o JOIN iridium_pause z USING (tenant, deployment)
+                WHERE o.id = p.origin AND z.reason = 'disabled')))
+        """;
 
     private const string DueWatches = "SELECT COUNT(*) FROM iridium_inbox WHERE kind <> 'event' AND due_at IS NOT NULL";
 

@@ -83,7 +83,7 @@ internal sealed class Ticket(Simulation world, ProgramId instance, string name, 
         for (TimeSpan calmSince = Now; ; await world.Timeline.DelayAsync(TimeSpan.FromMilliseconds(400)))
         {
             CheckEffects();
-            if (IsCurrent && Model.TrySettle(ReadFacts(), Now) && !(awaitsTimers && Model.States.Exists(HasLiveTimer)))
+            if (IsCurrent && Model.TrySettle(ReadFacts(), Now) && !(awaitsTimers && Model.AwaitsTimer(Now)))
                 return;
             if (!world.FaultsOver.IsCompleted)
                 calmSince = Now;
@@ -91,9 +91,6 @@ internal sealed class Ticket(Simulation world, ProgramId instance, string name, 
                 Fail("other runs or effects than the model");
         }
     }
-
-    private static bool HasLiveTimer(Subject state) =>
-        state.Runs.Any(run => run.Timer is not null && !(run.IsOfInstance && state.IsHeld));
 
     private string[] ReadFacts()
     {
