@@ -29,9 +29,22 @@ internal static class EventNames
     /// <summary>The key of an instance that handles one event starts with this, and no subject does.</summary>
     public const string OwnKeyPrefix = "iridium.event-";
 
+    /// <summary>An ask has this type, followed by its hook's name. Nothing can publish or subscribe to one.</summary>
+    public const string HookPrefix = "hook.";
+
+    /// <summary>The key of the copy that answers an ask starts with this.</summary>
+    public const string AskKeyPrefix = OwnKeyPrefix + "ask-";
+
+    /// <summary>The sources of a logged ask: whole, beside others that were not logged, and without its data.</summary>
+    public const string AskSource = "/hooks",
+        SampledAskSource = "/hooks/sample",
+        EmptyAskSource = "/hooks/no-data";
+
     public static IReadOnlyList<string> HealthTypes { get; } = [Failing, Stalled, Recovered, NearlyFull];
 
     public static bool IsSystem(string type) => type.StartsWith(SystemPrefix, StringComparison.Ordinal);
+
+    public static bool IsAsk(string type) => type.StartsWith(HookPrefix, StringComparison.Ordinal);
 
     public static bool IsType(string text) =>
         text.Length is > 0 and <= Names.MaxBytes && text.All(letter => letter is > ' ' and <= '~' and not '*');
@@ -41,7 +54,9 @@ internal static class EventNames
 
     public static bool Matches(string pattern, string type) =>
         pattern.EndsWith('*')
-            ? type.StartsWith(pattern[..^1], StringComparison.Ordinal) && IsSystem(pattern) == IsSystem(type)
+            ? type.StartsWith(pattern[..^1], StringComparison.Ordinal)
+                && IsSystem(pattern) == IsSystem(type)
+                && !IsAsk(type)
             : pattern == type;
 
     /// <summary>Returns whether an instance handles only one event. A subject can have the prefix further on.</summary>
@@ -57,12 +72,30 @@ internal static class EventNames
                 $"An event's type must be 1 to {Names.MaxBytes} ASCII characters without spaces or '*', such as "
                     + "'ticket.created'."
             );
-        foreach (string prefix in (ReadOnlySpan<string>)[WebhookPrefix, SystemPrefix])
+        foreach (string prefix in (ReadOnlySpan<string>)[WebhookPrefix, SystemPrefix, HookPrefix])
         {
             if (type.StartsWith(prefix, StringComparison.Ordinal))
                 throw new ArgumentException($"Types that start with '{prefix}' are reserved. Choose another.");
         }
     }
+
+    /// <summary>Returns whether a hook can have a name. Like a type, it has none of the reserved prefixes.</summary>
+    public static bool IsHook(string name) =>
+        name is [_, ..]
+        && IsType(HookPrefix + name)
+        && !name.Contains('/')
+        && name is not ("." or "..")
+        && !(IsAsk(name) || IsSystem(name) || name.StartsWith(WebhookPrefix, StringComparison.Ordinal));
+
+    /// <summary>Validates a hook's name, and returns the type of its asks.</summary>
+    public static string TypeOfHook(string name) =>
+        IsHook(name)
+            ? HookPrefix + name
+            : throw new ArgumentException(
+                $"A hook's name must be 1 to {Names.MaxBytes - HookPrefix.Length} ASCII characters without spaces, '/' "
+                    + $"or '*', such as 'booking.check'. It cannot start with '{HookPrefix}', '{WebhookPrefix}' or "
+                    + $"'{SystemPrefix}'."
+            );
 
     public static void ValidateSource(string source)
     {

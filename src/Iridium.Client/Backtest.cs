@@ -46,6 +46,10 @@ public sealed record Backtest
     [JsonInclude]
     internal bool LacksOlderEvents { get; init; }
 
+    /// <summary>Whether the log has only a sample of a hook's asks.</summary>
+    [JsonInclude]
+    internal bool IsSample { get; init; }
+
     /// <summary>The largest groups of the draft's failures, beginning with those that reject the deploy.</summary>
     [JsonInclude]
     internal ImmutableArray<BacktestFailure> Failures { get; init; } = [];
@@ -79,6 +83,8 @@ public sealed record Backtest
             yield return Invariant($"the budget did not cover {TotalSubjects - Subjects:N0} of the subjects");
         if (LacksOlderEvents)
             yield return "the log was too long to be read to its start, so older events are left out";
+        if (IsSample)
+            yield return "only a sample of the asks was tried, so more requests may be affected";
         if (SawTodaysData)
             yield return "read-only functions were called, so the runs saw today's data and not that of their time";
         if (Draft.Inconclusive > 0 || Current?.Inconclusive > 0)

@@ -79,6 +79,41 @@ public interface IIridiumClient
     /// <exception cref="IdempotencyKeyConflictException">Its id is known with another type or subject.</exception>
     Task<EventReceipt> PublishAsync(IridiumEvent published, CancellationToken cancellationToken = default);
 
+    /// <summary>Asks each active deployment that has a function for a hook, and returns within the deadline.</summary>
+    /// <remarks>
+    /// The functions run on copies of their initial state, and change nothing. A script's fault, a limit and an outage
+    /// are failures in the result, and are never thrown.
+    /// </remarks>
+    /// <typeparam name="T">The type of an answer.</typeparam>
+    /// <param name="hook">The hook's name, such as <c>booking.check</c>.</param>
+    /// <param name="data">The request, which the functions get as their argument.</param>
+    /// <param name="subject">The <see cref="HookRequest.Subject"/>.</param>
+    /// <param name="timeout">
+    /// The deadline, up to 30 seconds. The default is that of the hook's declaration, or 100 milliseconds.
+    /// </param>
+    /// <param name="cancellationToken">Stops the functions.</param>
+    /// <exception cref="PayloadTooLargeException">The request is too large.</exception>
+    Task<HookResult<T>> AskAsync<T>(
+        string hook,
+        object? data,
+        string? subject = null,
+        TimeSpan? timeout = null,
+        CancellationToken cancellationToken = default
+    );
+
+    /// <summary>Asks a hook about up to 1,000 requests at once, and returns their results in the same order.</summary>
+    /// <remarks>Each request has its own deadline, and all end within 30 seconds.</remarks>
+    /// <typeparam name="T">The type of an answer.</typeparam>
+    /// <param name="hook">The hook's name.</param>
+    /// <param name="requests">The requests.</param>
+    /// <param name="cancellationToken">Stops the functions.</param>
+    /// <exception cref="PayloadTooLargeException">The requests are too large together.</exception>
+    Task<IReadOnlyList<HookResult<T>>> AskAllAsync<T>(
+        string hook,
+        IReadOnlyList<HookRequest> requests,
+        CancellationToken cancellationToken = default
+    );
+
     /// <summary>Waits for the result of a call that was sent, timed out, or had an idempotency key.</summary>
     /// <typeparam name="T">The type to convert the result to.</typeparam>
     /// <param name="id">

@@ -20,7 +20,7 @@ public sealed record IridiumEvent
 
     /// <summary>
     /// What has happened, such as <c>ticket.created</c>: up to 256 ASCII characters without spaces or <c>*</c>. Types
-    /// that start with <c>webhook.</c> or <c>iridium.</c> are reserved.
+    /// that start with <c>hook.</c>, <c>webhook.</c> or <c>iridium.</c> are reserved.
     /// </summary>
     public string Type { get; init; }
 

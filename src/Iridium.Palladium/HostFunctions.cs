@@ -33,7 +33,7 @@ public sealed class HostFunctions
 
     /// <summary>The functions by each qualified name that a version can have, former or current.</summary>
     private readonly Dictionary<string, HostFunction> _served = [];
-    private readonly SortedDictionary<string, Type> _events = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, EventShape> _events = new(StringComparer.Ordinal);
 
     /// <summary>By their names in <see cref="HostSignatures"/>. Events need no grant of <c>host</c>.</summary>
     private ImmutableSortedDictionary<string, FunctionContract> _eventContracts = ImmutableSortedDictionary.Create<
@@ -138,13 +138,15 @@ public sealed class HostFunctions
     }
 
     /// <summary>Declares a type of events. The stub of <c>host</c> then has a class for its data.</summary>
+    /// <param name="answer">For the asks of a hook, the type of its answers; otherwise null.</param>
     /// <exception cref="ArgumentException">The type is invalid, or is already declared.</exception>
-    internal void AddEvent(string type, Type data)
+    internal void AddEvent(string type, Type data, Type? answer = null)
     {
-        Actors.EventNames.ValidateType(type);
-        if (!_events.TryAdd(type, data))
+        if (answer is null)
+            Actors.EventNames.ValidateType(type);
+        if (!_events.TryAdd(type, new EventShape(data, answer)))
             throw new ArgumentException($"The event '{type}' is already declared.", nameof(type));
-        var contract = FunctionContract.OfEvent(data, Writer);
+        var contract = FunctionContract.OfEvent(_events[type], Writer);
         if (contract.Text.Length > DeclaredParameter.MaxSignatureLength / 2)
             throw new ArgumentException(
                 $"The data of the event '{type}' has too many fields. Declare a record with only what scripts need.",
@@ -174,7 +176,9 @@ public sealed class HostFunctions
         where handlers.Any(handler => Actors.EventNames.Matches(handler.Pattern, declared.Type))
         select (HostSignatures.EventPrefix + declared.Type, declared.Signature);
 
-    internal Type? DataTypeOf(string eventType) => _events.GetValueOrDefault(eventType);
+    internal Type? DataTypeOf(string eventType) => _events.GetValueOrDefault(eventType)?.Data;
+
+    internal Type? AnswerTypeOf(string eventType) => _events.GetValueOrDefault(eventType)?.Answer;
 
     /// <param name="function">Its qualified name, such as <c>billing.get_invoice</c>.</param>
     internal bool IsReadOnly(string function) => _functions.GetValueOrDefault(function)?.Options?.IsReadOnly == true;
@@ -236,7 +240,7 @@ public sealed class HostFunctions
             copy.Add(function);
         foreach ((string name, HostClass type) in _classes.Where(_ => IsGranted(MainModule)))
             copy._classes.Add(name, type);
-        foreach ((string type, Type data) in _events.Where(_ => IsGranted(MainModule)))
+        foreach ((string type, EventShape data) in _events.Where(_ => IsGranted(MainModule)))
             copy._events.Add(type, data);
         return copy;
     }
@@ -252,6 +256,13 @@ public sealed class HostFunctions
     /// <remarks>No version records this, because a function can begin to write in a later release.</remarks>
     internal ImmutableArray<string> ReadOnlyNames =>
         [.. Names.Where(name => _served[name].Options is { IsReadOnly: true })];
+
+    /// <summary>The others, which a hook cannot call.</summary>
+    internal ImmutableArray<string> WritingNames
+    {
+        get => field.IsDefault ? [.. Names.Except(ReadOnlyNames)] : field;
+        init;
+    }
 
     /// <summary>Returns the text of one module's stub.</summary>
     internal string Describe(string module) => Find(module)?.Text ?? "";

@@ -17,6 +17,9 @@ internal sealed record HostInterface(
     /// <inheritdoc cref="HostFunctions.EventStub"/>
     public PythonModule? EventStub { get; init; }
 
+    /// <inheritdoc cref="HostFunctions.WritingNames"/>
+    public ImmutableArray<string> WritingNames { get; init; } = [];
+
     public static HostInterface Of(HostFunctions? host) =>
         host is null
             ? new([], AllowsPrograms: true, [])
@@ -28,6 +31,7 @@ internal sealed record HostInterface(
             {
                 Events = host.EventSignatures,
                 EventStub = host.EventStub,
+                WritingNames = host.WritingNames,
             };
 
     public PythonModule? Find(string name) => Stubs.FirstOrDefault(module => module.Name == name).Stub;
@@ -40,5 +44,6 @@ internal sealed record HostInterface(
             MissingGrants = MissingGrants.ToDictionary(),
             EventSignatures = Events,
             EventStub = EventStub,
+            WritingNames = WritingNames,
         };
 }

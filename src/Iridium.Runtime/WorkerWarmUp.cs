@@ -1,8 +1,10 @@
 using System.IO.Compression;
 using System.Reflection;
+using Google.Protobuf;
 using Iridium.Palladium;
 using Iridium.Palladium.Code;
 using Iridium.Runtime.Execution;
+using Iridium.Runtime.Hooks;
 using Iridium.Runtime.Protocol;
 using Iridium.Runtime.Wire;
 using Iridium.Runtime.Workers;
@@ -22,6 +24,9 @@ internal static class WorkerWarmUp
             global total
             total += number
             return total
+
+        def check(request):
+            return 1 / request["number"]
         """;
 
     /// <summary>Loads everything that a worker can ever need, because a confined process cannot open a file.</summary>
@@ -108,6 +113,17 @@ internal static class WorkerWarmUp
         frames.Frame(new Answer(1, result));
         var stored = new StoredProgram(new StoredEntry(1, step.Now, result.Commit!.Snapshot), [], OutputEnd: 0);
         _ = new HostedProgram(step.Opening! with { Stored = stored }, step.Now, images, engine);
+
+        // Compiling the code of an ask and of its traceback would take longer than the first ask's deadline.
+        template = new Template(template) { Deployment = id.Name, Handlers = "hook.check check Own" };
+        IEnumerable<AskItem> asks =
+            from number in Enumerable.Range(0, 2)
+            let json = ByteString.CopyFromUtf8($$"""{"number": {{number}}}""")
+            let asked = new StoredEvent { Type = "hook.check", Json = json }
+            select new AskItem(asked.ToByteArray(), new byte[16], TimeSpan.MaxValue, []);
+        var ask = (AskHook)Transmit(new AskHook(id.Tenant, new(template, image), limits, [.. asks], TimeSpan.MaxValue));
+        using var runner = new AskRunner(ask, images, engine, () => TimeSpan.Zero, _ => 0, default);
+        frames.Frame(new Answer(2, runner.RunTurn()!));
     }
 
     private static WorkerRequest Transmit(WorkerRequest request)
@@ -115,6 +131,6 @@ internal static class WorkerWarmUp
         var frames = new WireWriter();
         frames.Frame(new WorkerMessage(1, ProgramId.DefaultTenant, request));
         var reader = new WireReader(frames.Take()[WireWriter.HeaderBytes..], new SharedValues());
-        return WireFormat.Read<WorkerMessage>(reader).Request;
+        return Wire.WireFormat.Read<WorkerMessage>(reader).Request;
     }
 }

@@ -1,9 +1,9 @@
 namespace Iridium.Actors;
 
-/// <summary>A type of events that the application has declared with <c>AddEvent</c>.</summary>
+/// <summary>A type of events that the application has declared with <c>AddEvent</c>, or a hook.</summary>
 public sealed record EventDeclaration
 {
-    /// <summary>The type, such as <c>ticket.created</c>.</summary>
+    /// <summary>The type, such as <c>ticket.created</c>. That of a hook is <c>hook.</c> followed by its name.</summary>
     public required string Type { get; init; }
 
     /// <summary>The summary in the XML documentation of its data's class; empty if there is none.</summary>

@@ -9,6 +9,7 @@ using Iridium.Actors.Engine.Routing;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Tenants;
 using Iridium.Actors.Features.Deployments;
+using Iridium.Actors.Features.Hooks;
 using Iridium.Actors.Features.Recipes;
 using Iridium.Actors.Features.Webhooks;
 using Iridium.Palladium;
@@ -23,7 +24,8 @@ internal sealed class ClientContext(
     IridiumOptions options,
     HostFunctions host,
     AuditLog audit,
-    RecipeCatalog recipes
+    RecipeCatalog recipes,
+    IEnumerable<HookDeclaration> hooks
 )
 {
     /// <summary>The rows of a page of <see cref="ReadAllAsync"/>, which a slow reader keeps in memory.</summary>
@@ -52,6 +54,9 @@ internal sealed class ClientContext(
     public AuditLog Audit => audit;
 
     public RecipeCatalog Recipes => recipes;
+
+    /// <summary>The options of the declared hooks, by the types of their asks.</summary>
+    public Dictionary<string, HookOptions> Hooks { get; } = hooks.ToDictionary(one => one.Type, one => one.Options);
 
     public Features.Archives.LargeRecordGate LargeRecords { get; } = new();
 

@@ -15,6 +15,7 @@ using Iridium.Actors.Features.Debugger;
 using Iridium.Actors.Features.Deployments;
 using Iridium.Actors.Features.Events;
 using Iridium.Actors.Features.Failures;
+using Iridium.Actors.Features.Hooks;
 using Iridium.Actors.Features.PendingCalls;
 using Iridium.Actors.Features.RateLimits;
 using Iridium.Actors.Features.Recipes;
@@ -86,6 +87,24 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
             throw;
         }
     }
+
+    public async Task<HookResult<T>> AskAsync<T>(
+        string hook,
+        object? data,
+        string? subject = null,
+        TimeSpan? timeout = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        var request = new HookRequest(data) { Subject = subject, Timeout = timeout };
+        return (await AskAllAsync<T>(hook, [request], cancellationToken).ConfigureAwait(false))[0];
+    }
+
+    public Task<IReadOnlyList<HookResult<T>>> AskAllAsync<T>(
+        string hook,
+        IReadOnlyList<HookRequest> requests,
+        CancellationToken cancellationToken = default
+    ) => new IridiumHooks(tenant, context).AskAsync<T>(hook, requests, cancellationToken);
 
     public IAsyncEnumerable<LoggedEvent> ListEventsAsync(
         EventQuery? query = null,

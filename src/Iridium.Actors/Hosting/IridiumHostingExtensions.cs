@@ -6,6 +6,7 @@ using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Contracts;
 using Iridium.Actors.Features.Failures;
+using Iridium.Actors.Features.Hooks;
 using Iridium.Actors.Features.HttpRequests;
 using Iridium.Actors.Features.KeyValue;
 using Iridium.Actors.Features.RateLimits;
@@ -81,7 +82,8 @@ public static partial class IridiumHostingExtensions
             OptionsOf(provider),
             CreateHostFunctions(provider),
             provider.GetRequiredService<AuditLog>(),
-            new RecipeCatalog([.. provider.GetServices<RegisteredRecipe>()])
+            new RecipeCatalog([.. provider.GetServices<RegisteredRecipe>()]),
+            provider.GetServices<HookDeclaration>()
         ));
         services.TryAddSingleton(provider => new IridiumClient(
             ProgramId.DefaultTenant,
@@ -217,6 +219,30 @@ public static partial class IridiumHostingExtensions
         EventNames.ValidateType(type);
         builder.Services.Configure<EventDeclarations>(events => events.Types.Add((type, typeof(T))));
         return builder.AddHostFunctions(host => host.AddEvent(type, typeof(T)));
+    }
+
+    /// <summary>
+    /// Declares a hook, which the application asks with <see cref="IIridiumClient.AskAsync{T}"/>. The stub of the
+    /// module
+    /// <c>host</c> gets classes for both types, and they become a part of the application's contract.
+    /// </summary>
+    /// <typeparam name="TRequest">The type of what its functions get.</typeparam>
+    /// <typeparam name="TAnswer">The type of what they return. Anything else but <c>None</c> is a failure.</typeparam>
+    /// <param name="builder">The builder.</param>
+    /// <param name="name">Its name, such as <c>booking.check</c>.</param>
+    /// <param name="options">Its deadline, and what is logged.</param>
+    /// <returns>The builder.</returns>
+    /// <exception cref="ArgumentException">The name or the timeout is invalid.</exception>
+    public static IIridiumBuilder AddHook<TRequest, TAnswer>(
+        this IIridiumBuilder builder,
+        string name,
+        HookOptions? options = null
+    )
+    {
+        string type = EventNames.TypeOfHook(name);
+        HookRequest.ValidateTimeout(options?.Timeout);
+        builder.Services.AddSingleton(new HookDeclaration(type, options ?? HookOptions.Default));
+        return builder.AddHostFunctions(host => host.AddEvent(type, typeof(TRequest), typeof(TAnswer)));
     }
 
     /// <summary>

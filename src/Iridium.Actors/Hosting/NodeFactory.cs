@@ -13,6 +13,7 @@ using Iridium.Actors.Features.Contracts;
 using Iridium.Actors.Features.Deployments;
 using Iridium.Actors.Features.Events;
 using Iridium.Actors.Features.Failures;
+using Iridium.Actors.Features.Hooks;
 using Iridium.Actors.Features.Links;
 using Iridium.Actors.Features.PendingCalls;
 using Iridium.Actors.Features.RateLimits;
@@ -86,8 +87,14 @@ internal sealed class NodeFactory(ClientContext clients, ILogger logger, IServic
         NodeServices node = Start(system, cluster);
         system.RegisterOnTermination(node.Workers.Dispose);
         AddShutdownTasks(system, node, cluster.IsDowningProvider);
-        if (node.Session.IsConfigured)
-            _ = Task.Run(() => ContractCheck.WatchAsync(clients));
+        if (!node.Session.IsConfigured)
+            return;
+        _ = Task.Run(() => ContractCheck.WatchAsync(clients));
+        _ = Task.Run(async () =>
+        {
+            await clients.Node.Started.ConfigureAwait(false);
+            await node.Hooks.PrepareRecentAsync().ConfigureAwait(false);
+        });
     }
 
     /// <summary>Builds the node's parts in a container of their own, and starts its actors.</summary>
@@ -122,6 +129,7 @@ internal sealed class NodeFactory(ClientContext clients, ILogger logger, IServic
         await node
             .Routes.LocalNode.Ask(new NodeActor.Vacate(IsStopping: true), Timeout.InfiniteTimeSpan)
             .ConfigureAwait(false);
+        await node.Asks.FlushAsync().ConfigureAwait(false);
         await node.Session.SuspendAsync().ConfigureAwait(false);
     }
 
@@ -139,6 +147,8 @@ internal sealed class NodeFactory(ClientContext clients, ILogger logger, IServic
             .AddSingleton<SchedulePublisher>()
             .AddSingleton<LinkIssuer>()
             .AddSingleton<HostFunctionCaller>()
+            .AddSingleton<HookCatalog>()
+            .AddSingleton<AskLog>()
             .AddSingleton<ProgramPlacer>()
             .AddSingleton<ScriptSpawner>()
             .AddSingleton<StoreReconciler>()

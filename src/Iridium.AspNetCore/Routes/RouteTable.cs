@@ -22,6 +22,7 @@ internal sealed class RouteTable
             .. FailureRoutes.All,
             .. PendingRoutes.All,
             .. EventRoutes.All,
+            .. HookRoutes.All,
             .. RunRoutes.All,
             .. new LinkRoutes(services).All,
             .. FileRoutes.All,

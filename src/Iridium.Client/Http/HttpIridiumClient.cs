@@ -10,6 +10,9 @@ namespace Iridium.Client.Http;
 /// <summary>Expresses the operations of <see cref="IIridiumClient"/> as requests to the HTTP API.</summary>
 internal sealed class HttpIridiumClient : IIridiumClient, IEventBatchPublisher
 {
+    /// <summary>How long an ask tries other nodes, and how much later than its deadline one may reply.</summary>
+    private static readonly TimeSpan AskGrace = TimeSpan.FromSeconds(1);
+
     private readonly ApiConnection _api;
 
     public HttpIridiumClient(ApiConnection api, string tenant)
@@ -74,6 +77,66 @@ internal sealed class HttpIridiumClient : IIridiumClient, IEventBatchPublisher
         receipts.AddRange(received.Value);
     }
 
+    public async Task<HookResult<T>> AskAsync<T>(
+        string hook,
+        object? data,
+        string? subject = null,
+        TimeSpan? timeout = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        var request = new HookRequest(data) { Subject = subject, Timeout = timeout };
+        return (await AskAllAsync<T>(hook, [request], cancellationToken).ConfigureAwait(false))[0];
+    }
+
+    public async Task<IReadOnlyList<HookResult<T>>> AskAllAsync<T>(
+        string hook,
+        IReadOnlyList<HookRequest> requests,
+        CancellationToken cancellationToken = default
+    )
+    {
+        HookRequest.Validate(hook, requests);
+        AskBody[] bodies =
+        [
+            .. from request in requests
+            let json = IridiumEvent.ValidateAndSerialize(new(hook, request.Data) { Subject = request.Subject })
+            select new AskBody
+            {
+                Subject = request.Subject,
+                Data = JsonElement.Parse(json ?? throw new ArgumentException("Put the bytes into a record.")),
+                Timeout = request.Timeout is { } timeout ? Format(timeout) : null,
+            },
+        ];
+        // Only the node knows the deadline of the hook's declaration.
+        TimeSpan longest = requests is [{ Timeout: { } own }] ? own : HookRequest.MaxTimeout;
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(longest + AskGrace);
+        var operation = new ApiOperation(Tenant, HttpMethod.Post, _ => $"/ask/{Segment(hook)}", bodies)
+        {
+            Timeout = AskGrace,
+            IsPrompt = false,
+        };
+        try
+        {
+            var received = await _api.SendAsync<HookResult<JsonElement>[]>(operation, deadline.Token)
+                .ConfigureAwait(false);
+            return Array.ConvertAll(received.Value, Convert<T>);
+        }
+        catch (Exception lost)
+            when (!cancellationToken.IsCancellationRequested
+                && lost
+                    is OperationCanceledException
+                        or NodeUnavailableException
+                        or StoreUnavailableException
+                        or IridiumTimeoutException
+                        or QuotaExceededException
+            )
+        {
+            var failure = new HookFailure(deployment: null, $"No node has answered. {lost.Message}");
+            return [.. requests.Select(_ => new HookResult<T>([], [failure]))];
+        }
+    }
+
     public async Task<T> GetResultAsync<T>(CallId id, CancellationToken cancellationToken = default)
     {
         // Half of the time is left for another node, if this one fails at the end of the wait.
@@ -122,12 +185,32 @@ internal sealed class HttpIridiumClient : IIridiumClient, IEventBatchPublisher
     private static string Format(TimeSpan time) =>
         string.Create(CultureInfo.InvariantCulture, $"{Math.Ceiling(time.TotalMilliseconds)}ms");
 
-    private static T Read<T>(Received<JsonElement> result)
+    private static HookResult<T> Convert<T>(HookResult<JsonElement> result)
+    {
+        List<HookAnswer<T>> answers = [];
+        List<HookFailure> failures = [.. result.Failures];
+        foreach (HookAnswer<JsonElement> answer in result.Answers)
+        {
+            try
+            {
+                answers.Add(new(answer.Deployment, Read<T>(answer.Value, "The answer")));
+            }
+            catch (InvalidResultException mismatch)
+            {
+                failures.Add(new(answer.Deployment, mismatch.Message));
+            }
+        }
+        return new(answers, [.. failures.OrderBy(failure => failure.Deployment, StringComparer.Ordinal)]);
+    }
+
+    private static T Read<T>(Received<JsonElement> result) => Read<T>(result.Json, "The result");
+
+    private static T Read<T>(JsonElement json, string name)
     {
         try
         {
-            object? value = JsonDataConverter.Default.Convert(result.Json, typeof(T), out Mismatch? found);
-            return found is null ? (T)value! : throw new InvalidResultException($"{found.Describe("The result")}.");
+            object? value = JsonDataConverter.Default.Convert(json, typeof(T), out Mismatch? found);
+            return found is null ? (T)value! : throw new InvalidResultException($"{found.Describe(name)}.");
         }
         catch (Exception mismatch)
             when (mismatch is ArgumentException or InvalidOperationException or NotSupportedException)

@@ -21,7 +21,7 @@ internal sealed class RootHelp(HelpAction standard) : SynchronousCommandLineActi
     [
         ("Write a script", ["run", "check", "test", "debug", "build", "stubs"]),
         ("Deploy it", ["deploy", "start", "deployments", "upgrade", "rollback"]),
-        ("Send it events", ["publish", "events", "runs", "redeliver", "webhooks", "links"]),
+        ("Send it events", ["publish", "ask", "events", "runs", "redeliver", "webhooks", "links"]),
         ("Call it", ["call", "send", "result", "cancel", "query", "pending"]),
         ("Inspect programs", ["ps", "describe", "logs", "history", "files"]),
         ("Repair failures", ["failures", "retry", "dismiss", "restore", "resume", "jobs"]),

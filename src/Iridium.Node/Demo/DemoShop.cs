@@ -16,7 +16,8 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster, Can
     /// <summary>Set for the other nodes of the demo, which must offer the same events and functions.</summary>
     public const string MemberVariable = "IRIDIUM_DEMO_MEMBER";
 
-    private const string EventType = "order.placed";
+    private const string EventType = "order.placed",
+        Hook = "order.check";
 
     /// <summary>The orders that the shop has when it opens, which are the history that a backtest uses.</summary>
     private const int FirstOrders = 120;
@@ -67,10 +68,12 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster, Can
 
     private long _progressedAt = Stopwatch.GetTimestamp();
 
-    /// <summary>Declares the shop's event, its functions and its recipe, as an application does.</summary>
+    /// <summary>Declares the shop's event, hook, functions and recipe, as an application does.</summary>
     public static void AddTo(IIridiumBuilder iridium) =>
         iridium
             .AddEvent<OrderPlaced>(EventType)
+            // Three nodes and a burst of first orders share the visitor's machine.
+            .AddHook<OrderPlaced, Refusal>(Hook, new HookOptions { Timeout = TimeSpan.FromSeconds(10) })
             .AddHostModule<ShopModule>("shop")
             .AddRecipe("large_orders", version: 1, SourceOf("large_orders"));
 
@@ -122,6 +125,7 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster, Can
         var tests = FileBundle.Create([new("test_shipping.py", Encoding.UTF8.GetBytes(Read("test_shipping.py")))]);
         await Task.WhenAll(
             DeployAsync("shipping", SourceOf("shipping") with { Files = new ProgramFiles([tests]) }),
+            DeployAsync("checkout", SourceOf("checkout")),
             DeployAsync("vouchers", SourceOf("vouchers")),
             DeployAsync("reviews", SourceOf("reviews"))
         );
@@ -185,8 +189,10 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster, Can
         return text.ReadToEnd();
     }
 
-    /// <summary>Publishes an order. Its id keeps a repeated request from placing it twice.</summary>
-    private Task<EventReceipt> PlaceAsync(int number)
+    /// <summary>
+    /// Publishes an order, unless a rule refuses it. Its id keeps a repetition from placing it twice.
+    /// </summary>
+    private async Task PlaceAsync(int number)
     {
         // Later orders avoid the bug, so that the visitor repairs as many as the guide says.
         string flat = number <= FirstOrders && number % OrdersPerFlat == 0 ? $"Flat {1 + number % 7}, " : "";
@@ -196,7 +202,12 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster, Can
             Total: 12.50m + number * 37 % 90
         );
         var placed = new IridiumEvent(EventType, order) { Id = $"{number}", Subject = $"order-{1000 + number}" };
-        return PersistAsync(() => client.PublishAsync(placed, stopping));
+        // A rule that has failed does not cost the shop an order.
+        HookResult<Refusal> result = await PersistAsync(() =>
+            client.AskAsync<Refusal>(Hook, order, placed.Subject, cancellationToken: stopping)
+        );
+        if (result.Answers.Count == 0)
+            await PersistAsync(() => client.PublishAsync(placed, stopping));
     }
 
     private async Task PlaceLaterOrdersAsync(int placed)

@@ -17,7 +17,7 @@ internal enum HandlerKind
     Serial,
 }
 
-/// <summary>One <c>@on</c> of a function.</summary>
+/// <summary>One <c>@on</c> or <c>@hook</c> of a function.</summary>
 internal sealed record Handler(string Pattern, string Function, HandlerKind Kind)
 {
     /// <summary>The most that a version can have. The node compares each of them with each event.</summary>
@@ -27,6 +27,8 @@ internal sealed record Handler(string Pattern, string Function, HandlerKind Kind
     public Timetable? Times { get; init; }
 
     public Overlap Overlap { get; init; }
+
+    public bool IsHook => EventNames.IsAsk(Pattern);
 
     /// <summary>An occurrence is skipped while this many earlier ones of the function have not ended.</summary>
     public int MaxUnfinished => Overlap == Overlap.Skip ? 1 : 101;

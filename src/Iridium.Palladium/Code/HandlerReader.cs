@@ -20,6 +20,8 @@ internal sealed class HandlerReader(SourceModule module, ImmutableArray<Setting>
 
     private const string Package = LibrarySources.NativePackage;
 
+    private const string HookUsage = "@hook takes the literal name of a hook, as in @hook(\"booking.check\")";
+
     private readonly Origins _origins = new(module, name => name is Package or "datetime");
 
     private HandlerReader(SourceModule module)
@@ -65,7 +67,9 @@ internal sealed class HandlerReader(SourceModule module, ImmutableArray<Setting>
         foreach ((Handler handler, Span span) in Read(module))
         {
             declared ??= DeclaredIn(findHost()?.Text ?? "");
-            string[] known = EventNames.IsSystem(handler.Pattern) ? [.. EventNames.HealthTypes] : declared;
+            string[] known = EventNames.IsSystem(handler.Pattern)
+                ? [.. EventNames.HealthTypes]
+                : Array.FindAll(declared, type => EventNames.IsAsk(type) == handler.IsHook);
             bool isKnown =
                 known.Length == 0
                 || handler.Times is not null
@@ -73,6 +77,8 @@ internal sealed class HandlerReader(SourceModule module, ImmutableArray<Setting>
                 || known.Any(type => EventNames.Matches(handler.Pattern, type));
             if (!maySubscribe)
                 module.Errors.Add(SourceErrorKind.TypeError, span, "only the main module can have handlers", "move it");
+            else if (handler.IsHook && !isKnown)
+                WarnOfUnknownHook(handler, span, known);
             else if (!isKnown && !published.Value.Any(type => EventNames.Matches(handler.Pattern, type)))
                 findings.Warnings.Add(
                     SourceErrorKind.RuntimeWarning,
@@ -82,6 +88,20 @@ internal sealed class HandlerReader(SourceModule module, ImmutableArray<Setting>
                         ? $"did you mean '{near}'?"
                         : "this is fine if a program publishes it"
                 );
+        }
+
+        void WarnOfUnknownHook(Handler handler, Span span, string[] known)
+        {
+            string name = handler.Pattern[EventNames.HookPrefix.Length..];
+            string[] names = Array.ConvertAll(known, type => type[EventNames.HookPrefix.Length..]);
+            findings.Warnings.Add(
+                SourceErrorKind.RuntimeWarning,
+                span,
+                $"the host declares no hook '{name}'",
+                module.Errors.Source.Suggest(name, names) is { } near
+                    ? $"did you mean '{near}'?"
+                    : $"it declares {string.Join(", ", names.Take(10))}"
+            );
         }
     }
 
@@ -128,43 +148,71 @@ internal sealed class HandlerReader(SourceModule module, ImmutableArray<Setting>
             decorated[decorator] = last;
 
         List<(Handler Handler, Span Span)> handlers = [];
-        foreach ((Expression.Call call, _) in module.Names.Calls.Where(found => IsOn(found.Call.Function, found.Scope)))
+        foreach ((Expression.Call call, Scope scope) in module.Names.Calls)
         {
+            if (DecoratorOf(call.Function, scope) is not { } kind)
+                continue;
             if (!decorated.TryGetValue(call, out Statement.Function? function))
                 Reject(
                     call,
-                    "@on must decorate a top-level function with a name of its own; "
+                    $"@{kind} must decorate a top-level function with a name of its own; "
                         + "check that the line starts with @, and that no later function has that name"
                 );
             else if (!Handler.IsFunction(function.Name))
-                Reject(call, "@on must decorate a top-level function whose name does not start with _");
+                Reject(call, $"@{kind} must decorate a top-level function whose name does not start with _");
             else if (handlers.Count == Handler.Max)
                 Reject(call, $"a module can have {Handler.Max} subscriptions; use a pattern such as \"ticket.*\"");
-            else if (Read(call, function.Name) is { } handler)
+            else if ((kind == "hook" ? ReadHook(call, function.Name) : Read(call, function.Name)) is not { } handler)
+                continue;
+            else if (FindConflict(handler, handlers.Select(one => one.Handler)) is { } conflict)
+                Reject(call, conflict);
+            else
                 handlers.Add((handler, call.Span));
         }
         HashSet<string> names = [.. handlers.Select(one => one.Handler.Function)];
         foreach (Statement.Function function in functions.Where(one => names.Contains(one.Name)))
         {
+            (string role, string argument) = handlers.Exists(one =>
+                one.Handler is { IsHook: true } hook && hook.Function == function.Name
+            )
+                ? ("hook", "request")
+                : ("handler", "event");
             if (module.Names[function].IsGenerator)
                 module.Errors.Add(
                     SourceErrorKind.TypeError,
                     function.Header,
-                    "a handler cannot contain `yield`, because nothing reads what it yields",
+                    $"a {role} cannot contain `yield`, because nothing reads what it yields",
                     "use `return` to end it, or `await` to wait"
                 );
             if (!MayTakeEvent(function))
                 module.Errors.Add(
                     SourceErrorKind.TypeError,
                     function.Header,
-                    "a handler gets one argument, the event",
-                    $"write `def {function.Name}(event):`"
+                    $"a {role} gets one argument, the {argument}",
+                    $"write `def {function.Name}({argument}):`"
                 );
         }
-        foreach (Expression bare in decorated.Keys.Where(decorator => IsOn(decorator, module.Names.Module)))
-            Reject(bare, "@on needs the type of the events, as in @on(\"ticket.created\")");
+        foreach (Expression bare in decorated.Keys)
+        {
+            if (DecoratorOf(bare, module.Names.Module) is { } kind)
+                Reject(
+                    bare,
+                    kind == "hook" ? HookUsage : "@on needs the type of the events, as in @on(\"ticket.created\")"
+                );
+        }
         return handlers;
     }
+
+    private static string? FindConflict(Handler added, IEnumerable<Handler> earlier) =>
+        earlier
+            .Select(other =>
+                added.IsHook && other.Pattern == added.Pattern
+                    ? $"{other.Function}() answers this hook already, and a module has one function for each hook"
+                : other.Function == added.Function && other.IsHook != added.IsHook
+                    ? "a function cannot have both @on and @hook, because they pass it different arguments"
+                : null
+            )
+            .FirstOrDefault(conflict => conflict is not null);
 
     /// <remarks>Another decorator can give the function any signature.</remarks>
     private bool MayTakeEvent(Statement.Function function)
@@ -175,7 +223,9 @@ internal sealed class HandlerReader(SourceModule module, ImmutableArray<Setting>
             && parameters[1..]
                 .All(one => one is { Default: not null } or { Kind: ParameterKind.Star or ParameterKind.DoubleStar });
         return takesOne
-            || !function.Decorators.All(one => one is Expression.Call call && IsOn(call.Function, module.Names.Module));
+            || !function.Decorators.All(one =>
+                one is Expression.Call call && DecoratorOf(call.Function, module.Names.Module) is not null
+            );
     }
 
     private IEnumerable<string> PublishedTypes() =>
@@ -184,7 +234,17 @@ internal sealed class HandlerReader(SourceModule module, ImmutableArray<Setting>
             .Select(found => _origins.StringOf(found.Call.Arguments[0].Value))
             .OfType<string>();
 
-    private bool IsOn(Expression function, Scope scope) => _origins.IsOfPackage(function, scope, "on");
+    private string? DecoratorOf(Expression function, Scope scope) =>
+        _origins.IsOfPackage(function, scope, "on") ? "on"
+        : _origins.IsOfPackage(function, scope, "hook") ? "hook"
+        : null;
+
+    private Handler? ReadHook(Expression.Call call, string function) =>
+        call.Arguments is [{ Kind: ArgumentKind.Positional } only]
+        && _origins.StringOf(only.Value) is { } name
+        && EventNames.IsHook(name)
+            ? new Handler(EventNames.HookPrefix + name, function, HandlerKind.Own)
+            : Reject(call, HookUsage);
 
     private Handler? Read(Expression.Call call, string function)
     {
@@ -199,6 +259,8 @@ internal sealed class HandlerReader(SourceModule module, ImmutableArray<Setting>
                 call,
                 "@on takes a literal type such as \"ticket.created\", a prefix such as \"ticket.*\", cron= or every="
             );
+        if (EventNames.IsAsk(pattern))
+            return Reject(call, $"the asks of a hook reach no handler; {HookUsage}");
         (bool isPerSubject, bool isSerial) = (false, false);
         foreach (Argument option in options)
         {

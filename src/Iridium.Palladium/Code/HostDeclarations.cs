@@ -26,8 +26,12 @@ internal sealed partial class HostDeclarations(Func<string, SourceModule?> findI
             ? found
             : null;
 
+    /// <param name="origin">A qualified name, such as <c>host.Refusal</c>.</param>
+    public DeclaredType? FindClass(string? origin) =>
+        origin?.LastIndexOf('.') is > 0 and var dot ? StubOf(origin[..dot])?.Find(origin[(dot + 1)..]) : null;
+
     /// <summary>Returns the type of the argument that a subscription gives to its handler.</summary>
-    public DeclaredType EventOf(string pattern, SourceText source)
+    public DeclaredType? EventOf(string pattern, SourceText source)
     {
         var events = OfEvents.Events.FindAll(one => EventNames.Matches(pattern, one.Type));
         DeclaredType? data = DeclaredType.Union(events.Select(one => one.Data), source);
@@ -47,6 +51,8 @@ internal sealed partial class HostDeclarations(Func<string, SourceModule?> findI
             };
         else if (isPrefix)
             data = null;
+        if (EventNames.IsAsk(pattern))
+            return data;
         return new DeclaredType("an event")
         {
             IsOfEvent = true,
@@ -129,6 +135,8 @@ internal sealed partial class HostDeclarations(Func<string, SourceModule?> findI
         public ILookup<string, string> Renamed { get; }
 
         public List<(string Type, DeclaredType? Data)> Events { get; } = [];
+
+        public DeclaredType? Find(string name) => _types.GetValueOrDefault(name);
 
         /// <summary>A text with errors declares nothing, because a class in it may have lost a field.</summary>
         private static Statement[] Parse(string text)

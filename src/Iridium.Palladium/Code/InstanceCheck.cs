@@ -5,9 +5,9 @@ namespace Iridium.Palladium.Code;
 
 /// <summary>
 /// Reports code that mistakes which instance runs it: variables that are not shared, a sleep that keeps other events
-/// out, and a schedule that each instance starts.
+/// out, a schedule that each instance starts, and what a hook cannot do.
 /// </summary>
-internal sealed class InstanceCheck(ModuleIndex index, Handler[] handlers)
+internal sealed class InstanceCheck(ModuleIndex index, Handler[] handlers, HookCheck hooks)
 {
     private const string KeepElsewhere =
         "keep the value in another deployment, and call its functions, as in `instance(\"totals\").add(1)`";
@@ -32,12 +32,15 @@ internal sealed class InstanceCheck(ModuleIndex index, Handler[] handlers)
                 Check(variable, users);
         }
         ILookup<string, Handler> callers = HandlersByFunction(handlers.Where(MustNotBlock), IsCall);
+        ILookup<string, Handler> asked = HandlersByFunction(handlers.Where(one => one.IsHook), IsCall);
         HashSet<string> atStart = Reach("", IsCall);
         foreach (Expression.Call call in index.All<Expression.Call>())
         {
             Place place = index[call];
             string? origin = index.OriginOf(call.Function);
-            if (origin == "time.sleep" && callers[place.Owner].FirstOrDefault() is { } handler)
+            if (asked[place.Owner].FirstOrDefault() is { } hook)
+                hooks.Check(call, origin, hook);
+            else if (origin == "time.sleep" && callers[place.Owner].FirstOrDefault() is { } handler)
                 WarnOfSleep(call, place.Scope.Frame, handler);
             else if (origin == "iridium.schedule" && place.Scope.Frame.Height <= 1 && atStart.Contains(place.Owner))
                 WarnOfSchedule(call);
@@ -174,6 +177,9 @@ internal sealed class InstanceCheck(ModuleIndex index, Handler[] handlers)
 
     private static string HintFor(Handler[] involved)
     {
+        if (involved.Any(one => one.IsHook))
+            return "each ask starts from the state after the top-level code; keep shared values in `kv`, which a "
+                + "handler writes and a hook reads";
         if (involved.Any(IsSchedule) && !involved.All(IsSchedule))
             return $"a schedule cannot see the variables of a subject; {KeepElsewhere}";
         var plain = involved.Where(one => one.Kind == HandlerKind.Own).Select(one => $"{one.Function}()");

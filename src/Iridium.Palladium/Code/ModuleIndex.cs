@@ -89,11 +89,13 @@ internal sealed class ModuleIndex
             ? (other, function)
             : null;
 
-    /// <summary>Whether it has no decorator but <c>@on</c>. Any other can turn a function into anything.</summary>
+    /// <summary>Whether it has only <c>@on</c> or <c>@hook</c>. Another decorator can turn it into anything.</summary>
     public bool IsUnwrapped(Statement.Function function)
     {
         Source.Spend(function.Decorators.Length);
-        return function.Decorators.All(one => one is Expression.Call call && OriginOf(call.Function) == "iridium.on");
+        return function.Decorators.All(one =>
+            one is Expression.Call call && OriginOf(call.Function) is "iridium.on" or "iridium.hook"
+        );
     }
 
     /// <summary>Returns an expression's source for a message; null if it is too long for one.</summary>

@@ -105,7 +105,7 @@ internal sealed class ProgramCompiler(Func<string, PythonModule?> find, ProgramF
             HandlerReader.Check(module, findings, maySubscribe: !isImported || tests is not null, FindEvents);
             WarnOfReplacedCopies(module, findings);
             bool isDeployed = tests is null && (handlers.Length > 0 || host is { IsOfNode: true });
-            FindMistakes(module, handlers, isDeployed, hasTests);
+            FindMistakes(module, handlers, host, isDeployed, hasTests);
             if (hasTests)
                 NoEffectCheck.RunOnTests(module);
         }
@@ -130,7 +130,13 @@ internal sealed class ProgramCompiler(Func<string, PythonModule?> find, ProgramF
     }
 
     /// <summary>Runs the checks for code that is valid, but does not do what its author meant.</summary>
-    private void FindMistakes(SourceModule module, Handler[] handlers, bool isDeployed, bool hasTests)
+    private void FindMistakes(
+        SourceModule module,
+        Handler[] handlers,
+        HostFunctions? host,
+        bool isDeployed,
+        bool hasTests
+    )
     {
         // A package is usually someone else's code, which the author of the script cannot correct.
         bool checksAll = isDeployed && !module.IsPackage && !module.Name.Contains('.');
@@ -142,7 +148,7 @@ internal sealed class ProgramCompiler(Func<string, PythonModule?> find, ProgramF
             return;
         new DeclaredValueCheck(index, new DeclaredValues(index, Declarations, handlers), Declarations).Run();
         AssignmentCheck.Run(index, handlers);
-        new InstanceCheck(index, handlers).Run();
+        new InstanceCheck(index, handlers, new HookCheck(index, Declarations, host?.WritingNames ?? [])).Run();
         _connections.AddRange(new ConnectionReader(index).Read().Take(ErrorList.MaxErrors - _connections.Count));
     }
 

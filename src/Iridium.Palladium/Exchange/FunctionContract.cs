@@ -18,6 +18,10 @@ internal readonly record struct ContractMember(string? Type, string? Default, st
     internal MemberInfo? Source { get; init; }
 }
 
+/// <summary>The types of a declared event or hook.</summary>
+/// <param name="Answer">Null for an event.</param>
+internal sealed record EventShape(Type Data, Type? Answer);
+
 /// <summary>Converts contracts without reflection, for which a native worker has no code.</summary>
 [JsonSerializable(typeof(FunctionContract), GenerationMode = JsonSourceGenerationMode.Metadata)]
 internal sealed partial class ContractJson : JsonSerializerContext;
@@ -25,7 +29,8 @@ internal sealed partial class ContractJson : JsonSerializerContext;
 /// <summary>All that a version can rely on when it calls a host function, or gets a declared event.</summary>
 /// <remarks>
 /// Images and files store it as JSON, so it must stay readable. Everything is ordered by name, because the order in C#
-/// is no part of the contract. An event is a function without parameters, whose result is its data.
+/// is no part of the contract. An event is a function without parameters, whose result is its data. A hook also has the
+/// parameter <c>answer</c>, because the application must go on taking what a version returns.
 /// </remarks>
 internal sealed class FunctionContract
 {
@@ -76,9 +81,13 @@ internal sealed class FunctionContract
     }
 
     /// <summary>An event from before a field was added gets its default, so the contract has that value.</summary>
-    public static FunctionContract OfEvent(Type data, ValueWriter writer)
+    public static FunctionContract OfEvent(EventShape shape, ValueWriter writer)
     {
-        return Of(formerNames: null, parameters: [], data, new PythonTypes(writer.Options), writer, DefaultOf);
+        var types = new PythonTypes(writer.Options);
+        Members parameters = [];
+        if (shape.Answer is { } answer)
+            parameters["answer"] = NewMember(types.ForStub(answer, isTaken: false), @default: null, []);
+        return Of(formerNames: null, parameters, shape.Data, types, writer, DefaultOf);
 
         string? DefaultOf(JsonPropertyInfo field) =>
             RecordFields.ParameterOf(field) switch

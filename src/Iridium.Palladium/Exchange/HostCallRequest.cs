@@ -119,7 +119,11 @@ internal abstract record HostCallRequest
                 "timers" => new ListTimers(),
                 "cancel" => new CancelTimer(Text(0), given[1].Bits),
                 "watch" => new Watch(Text(0), given[1].String, Text(2), Bytes(3)),
-                "publish" or "testing.deliver" or "testing.settings" => new Publish(Text(0), Bytes(1), given[2].String),
+                "publish" or "testing.ask" or "testing.deliver" or "testing.settings" => new Publish(
+                    Text(0),
+                    Bytes(1),
+                    given[2].String
+                ),
                 "link" => new Link(given[1].String, Text(2), Bytes(3), Duration(4), given[5].Bits != 0),
                 "end" => new End(Text(0), given[1].Bits != 0),
                 _ => throw new InvalidCastException(),

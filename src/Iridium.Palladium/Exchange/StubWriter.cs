@@ -26,15 +26,19 @@ internal static class StubWriter
         IEnumerable<HostFunction> functions,
         IEnumerable<HostClass> offered,
         IEnumerable<string> within,
-        IEnumerable<KeyValuePair<string, Type>> events,
+        IEnumerable<KeyValuePair<string, EventShape>> events,
         ValueWriter writer
     )
     {
         var types = new PythonTypes(writer.Options);
         functions = [.. functions.OrderBy(function => function.Name, StringComparer.Ordinal)];
         string body = string.Concat(functions.Select(function => Write(function, types, isMethod: false)));
-        foreach ((string type, Type data) in events)
+        foreach ((string type, (Type data, Type? answer)) in events)
+        {
             body += $"{Code.HandlerReader.Declaration}{type} has the data {types.ForStub(data, isTaken: false)}\n";
+            if (answer is not null)
+                body += $"# {type} is answered with {types.ForStub(answer, isTaken: false)} or None\n";
+        }
         Dictionary<string, string> methods = offered.ToDictionary(
             one => types.ForStub(one.Type, isTaken: false),
             one =>
@@ -74,7 +78,7 @@ internal static class StubWriter
                 text.Append(Code.HostModule.ContractStart).AppendJoin(' ', function.Name, contract).Append('\n');
         }
         // A test checks its events against these, and the compiler must not take a former name for a misspelled one.
-        foreach ((string type, Type data) in events)
+        foreach ((string type, EventShape data) in events)
         {
             string contract = FunctionContract.OfEvent(data, writer).Text;
             text.Append(Code.HostModule.EventContractStart).AppendJoin(' ', type, contract).Append('\n');

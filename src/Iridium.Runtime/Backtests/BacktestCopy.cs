@@ -129,6 +129,8 @@ internal sealed class BacktestCopy(BacktestCluster cluster, SubjectTrace subject
         NoteOutput();
         _events.Remove(call?.IdempotencyKey ?? "", out var published);
         cluster.Hold(-published.Bytes);
+        if (!IsHalted && _program.Context.IsAsk && published.Type is { } type && result.Failure == 0)
+            result = NoteAnswer(type, result);
         if (IsHalted || result.Failure == 0 || result.Type == CallResult.Cancelled || call?.CallMode == CallMode.Call)
             return;
         if (call is null)
@@ -152,6 +154,13 @@ internal sealed class BacktestCopy(BacktestCluster cluster, SubjectTrace subject
         var summary = new RequestSummary(request, cluster.Settings.Functions);
         bool isReadOnly =
             request.HostFunction is { Target: null } && cluster.Settings.ReadOnly.Contains(request.Function);
+        if (_program.Context.IsAsk && !isReadOnly)
+        {
+            _replies.Enqueue(() =>
+                Complete(request, EventGate.Forbid($"call {request.Function}(), which is not read-only"))
+            );
+            return;
+        }
         RecordedAnswer? recorded = subject.Take(summary.Key, cluster.IsFirst ? run : null);
         if (recorded is not null && recorded.SignatureHash != summary.SignatureHash && !NeedsNoAnswer(request))
             recorded = Fit(recorded, request);
@@ -180,6 +189,23 @@ internal sealed class BacktestCopy(BacktestCluster cluster, SubjectTrace subject
             _replies.Enqueue(() => Complete(request, rejection));
         else
             List(request, summary);
+    }
+
+    /// <summary>Notes a hook's answer as its effect. The node checks it as it does a request's arguments.</summary>
+    /// <returns>The result, or the failure that the node has found.</returns>
+    private CallResult NoteAnswer(string type, CallResult result)
+    {
+        string text = _program.Current.Describe(result);
+        if (text == "None")
+            return result;
+        byte[] value = result.Value.ToByteArray();
+        var key = new Guid(XxHash128.Hash([.. Encoding.UTF8.GetBytes(type), .. value]));
+        if (subject.Today.TryGetValue(key, out HostResultData? rejection))
+            return CallResult.Raised(rejection.Type, rejection.Message);
+        cluster.AddListed(new WantedRead(subject.History.Name, Name, key, new(type, value)) { IsAnswer = true });
+        cluster.Note(subject, BacktestStepKind.Effect, $"answers {text}");
+        subject.Effects.Add(new TracedEffect(cluster.Now, key, type, subject.Steps.Count - 1));
+        return result;
     }
 
     private void List(OutsideRequest request, RequestSummary summary)

@@ -85,7 +85,11 @@ internal sealed record RecordedAnswer(
 }
 
 /// <summary>A host call that the node must make, or only check, before a group can be finished.</summary>
-internal sealed record WantedRead(string Subject, string Program, Guid Request, HostCallRequest.HostFunction Function);
+internal sealed record WantedRead(string Subject, string Program, Guid Request, HostCallRequest.HostFunction Function)
+{
+    /// <summary>Whether the function's name is the type of an ask, and its arguments are the answer.</summary>
+    public bool IsAnswer { get; init; }
+}
 
 /// <param name="Subjects">In the order of the request. It is empty if reads are wanted.</param>
 internal sealed record GroupOutcome(ImmutableArray<SubjectOutcome> Subjects)

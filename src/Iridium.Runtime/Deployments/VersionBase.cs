@@ -1,3 +1,4 @@
+using Iridium.Palladium.Tracebacks;
 using Iridium.Runtime.Execution;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Values;
@@ -31,6 +32,25 @@ internal static class VersionBase
             (machine, quietSteps) = Run(context, limits, steps, copies);
         bool isUseful = quietSteps is null && machine.FuelUsed >= MinFuel && machine.FuelUsed < limits.CallFuel;
         return isUseful ? BaseSnapshot.Take(machine, Engine.Current.Build) : [];
+    }
+
+    /// <summary>Finds where top-level code first needs an input, or where it runs out of the fuel for a base.</summary>
+    /// <returns>Null if its state is the same for all instances, as a hook needs.</returns>
+    public static SourceLocation? FindUnshared(ProgramContext context, RecordedLimits limits, CopyRunner copies)
+    {
+        PythonMachine machine = RuntimeMachine.Load(context, default, limits, new MachineState()).Python;
+        while (machine.FuelUsed < Math.Min(limits.CallFuel, MaxFuel))
+        {
+            if (machine.CanRun)
+                ((IEngine)copies).Run(machine, CopyRunner.SliceFuel, []);
+            else if (machine.PendingRequest is { Kind: HostRequestKind.Argument } request)
+                machine.Reply(context.Template.ReplyTo(request, context.Template.Argv));
+            else
+                break;
+        }
+        return machine is { PendingRequest: null, CanRun: false } ? null
+            : PythonLocation.Of(machine) is { } place ? SourceLocation.Of(place.File, place.Position.Line)
+            : SourceLocation.Unknown;
     }
 
     /// <summary>Restores the base, unless the program must run its top-level code from the beginning.</summary>

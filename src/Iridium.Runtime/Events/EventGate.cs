@@ -2,6 +2,7 @@ using System.Text.Json;
 using Iridium.Palladium.Code;
 using Iridium.Palladium.Debugging;
 using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Runtime.Execution;
 using Iridium.Runtime.Protocol;
 using Iridium.Runtime.Runs;
@@ -303,18 +304,52 @@ internal sealed class EventGate(
         if (
             all.Ref is not TupleObject { Items: [{ Ref: TupleObject { Items: [{ Ref: DictObject record }] } }, _] }
             || record.Get("type").String is not { } type
-            || EventFit.ContractOf(image.Values!, type) is not { } expected
         )
             return (arguments, null);
-        var fit = new EventFit(image.Values!, expected, FunctionContract.Parse(signature), heap);
-        record.Set(heap, "data", fit.Apply(record.Get("data")));
-        if (fit.Mismatch is not { } mismatch)
-            return (DataWriter.ToBytes(all), null);
-        string message =
-            $"'{type}' differs from the event that this version was written for, so its handler did not start: "
-            + $"{mismatch.Describe("event.data")}. Retry the run on a version that fits the event, or dismiss it.";
-        return (arguments, message);
+        if (EventFit.ContractOf(image.Values!, type) is { } expected)
+        {
+            var fit = new EventFit(image.Values!, expected, FunctionContract.Parse(signature), heap);
+            record.Set(heap, "data", fit.Apply(record.Get("data")));
+            if (fit.Mismatch is { } mismatch)
+                return (arguments, Describe(type, mismatch));
+        }
+        else if (!EventNames.IsAsk(type))
+            return (arguments, null);
+        // A hook gets the request alone.
+        if (EventNames.IsAsk(type))
+            all = new TupleObject(new TupleObject(record.Get("data")), new DictObject(heap));
+        return (DataWriter.ToBytes(all), null);
+
+        static string Describe(string type, Mismatch mismatch) =>
+            EventNames.IsAsk(type)
+                ? "The request differs from the one that this version was written for, so the hook did not start: "
+                    + $"{mismatch.Describe("request")}. Deploy a version that fits the request."
+                : $"'{type}' differs from the event that this version was written for, so its handler did not start: "
+                    + $"{mismatch.Describe("event.data")}. Retry the run on a version that fits the event, or "
+                    + "dismiss it.";
     }
+
+    /// <summary>Returns the error for a request that a hook cannot make; otherwise null.</summary>
+    /// <remarks>Only the node knows which host functions are read-only, and it refuses the others.</remarks>
+    /// <param name="hasOperations">Whether tasks await host functions.</param>
+    public static HostResultData? RefuseInHook(HostCallRequest request, bool hasOperations) =>
+        request switch
+        {
+            HostCallRequest.Sleep => Forbid("wait"),
+            LoopRequest.Wait { Timeout.Ticks: > 0 } when !hasOperations => Forbid("wait"),
+            HostCallRequest.HostFunction { Name: HttpLibrary.SendFunction }
+            or LoopRequest.StartFunction { Name: HttpLibrary.SendFunction } => Forbid("make an HTTP request"),
+            HostCallRequest.Publish => Forbid("publish an event"),
+            HostCallRequest.Send => Forbid("send a call"),
+            HostCallRequest.Link => Forbid("create a link"),
+            HostCallRequest.Invalid or HostCallRequest.Me or HostCallRequest.Info or HostCallRequest.ListTimers => null,
+            HostCallRequest.HostFunction or (LoopRequest and not LoopRequest.StartCall) => null,
+            _ => Forbid("use other programs"),
+        };
+
+    /// <summary>Returns the error that a hook gets for an action, such as "wait".</summary>
+    public static HostResultData Forbid(string action) =>
+        HostResultData.Error("RuntimeError", $"this code answers a hook, so it cannot {action}; {HookCheck.Advice}");
 
     /// <summary>Adds what concerns events to a call that is about to be recorded.</summary>
     public static void Mark(Call call, Invoke invoke)
@@ -381,7 +416,9 @@ internal sealed class EventGate(
     {
         if (!UsesEvents || !IsHandler(function))
             return null;
-        string message = $"{function}() is a handler, which only an event can start. Publish that event instead.";
+        string message = context.Template.ParsedHandlers.Any(one => one.Function == function && one.IsHook)
+            ? $"{function}() answers a hook, so it cannot be called. Ask that hook instead."
+            : $"{function}() is a handler, which only an event can start. Publish that event instead.";
         return new Failed(FailureKind.MissingFunction, message, function);
     }
 

@@ -20,6 +20,11 @@ internal sealed record ProgramContext(ProgramId Id, Template Template, VerifiedI
 
     public bool IsService => Template.ProgramKind == ProgramKind.Service;
 
+    /// <summary>
+    /// Whether it answers one ask of a hook. Its name says so, and a replay therefore decides the same.
+    /// </summary>
+    public bool IsAsk => Id.Key.StartsWith(EventNames.AskKeyPrefix, StringComparison.Ordinal);
+
     /// <summary>The alias of the owner node; empty for a copy.</summary>
     public string Node { get; init; } = "";
 

@@ -167,7 +167,7 @@ internal sealed class RuntimeMachine
         try
         {
             (ReadOnlyMemory<byte> arguments, string? mismatch) =
-                call.Event is { } mark && context.Template.Events.Count > 0
+                call.Event is { } mark && (context.Template.Events.Count > 0 || context.IsAsk)
                     ? EventGate.Fit(context.Image!, call.Arguments.Memory, mark.Signature)
                     : (call.Arguments.Memory, null);
             if (mismatch is not null)

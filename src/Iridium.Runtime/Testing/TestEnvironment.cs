@@ -80,6 +80,10 @@ internal sealed class TestEnvironment : VirtualEnvironment
             ),
             "iridium.testing.deliver" when test.ReadHostCall(int.MaxValue) is HostCallRequest.Publish sent =>
                 _cluster.Wait(done => done(_cluster.Publish(EventOf(sent)))),
+            "iridium.testing.ask" when test.ReadHostCall(int.MaxValue) is HostCallRequest.Publish asked => _cluster.Ask(
+                asked.Type,
+                asked.Data
+            ),
             "iridium.testing.settings" when test.ReadHostCall(int.MaxValue) is HostCallRequest.Publish chosen =>
                 _cluster.SetSettings(chosen.Type, TextsOf(chosen.Data)),
             "iridium.testing.fake_call" => _cluster.Fakes!.Arguments,

@@ -322,6 +322,26 @@ internal class VirtualCluster(
         return HostResultData.OfObject(published.Id);
     }
 
+    /// <summary>Returns the answer of the one deployment that has a function for a hook.</summary>
+    public HostResultData Ask(string hook, byte[] request)
+    {
+        var asked = new StoredEvent
+        {
+            Type = EventNames.HookPrefix + hook,
+            Id = $"{++_requests:x32}",
+            At = Now,
+            Value = request.ToByteString(),
+        };
+        if (Deployments.SelectMany(one => asked.Route(one.Name, one.Handlers, salt: 0)).ToArray() is not [var route])
+            return HostResultData.Error(
+                "ValueError",
+                $"import exactly one module that has @hook(\"{hook}\") in the test"
+            );
+        var mark = new EventMark(_requests, IsSerial: true) { Version = 1, PublishedAt = Now };
+        Invoke call = asked.ToCall(route, mark, asked.ToByteArray()) with { Mode = CallMode.Call };
+        return Wait(done => Invoke(route.Target, call, done));
+    }
+
     protected virtual void Route(StoredEvent published)
     {
         foreach (EventRoute route in Deployments.SelectMany(one => published.Route(one.Name, one.Handlers, salt: 0)))

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using Google.Protobuf;
 using Iridium.Runtime.Execution;
+using Iridium.Runtime.Hooks;
 using Iridium.Runtime.Protocol;
 using Iridium.Vm.Execution;
 
@@ -14,11 +16,16 @@ internal sealed class RequestServer(ImageCache images, IEngine engine)
 {
     private readonly ConcurrentDictionary<long, ProgramSlot> _programs = [];
     private readonly ConcurrentDictionary<long, CancellationTokenSource> _cancellations = [];
+    private readonly ConcurrentDictionary<string, long> _askBytes = [];
     private readonly RuntimeTools _tools = new(images, engine);
 
     /// <summary>A request that has arrived and has not been answered.</summary>
     /// <param name="Slot">The program of a step.</param>
-    public sealed record Work(WorkerMessage Message, ProgramSlot? Slot, CancellationToken Cancellation);
+    public sealed record Work(WorkerMessage Message, ProgramSlot? Slot, CancellationToken Cancellation)
+    {
+        /// <summary>Null unless the request is an <see cref="AskHook"/>.</summary>
+        public AskRunner? Ask { get; init; }
+    }
 
     /// <summary>Takes the next message. It does not block.</summary>
     /// <returns>The work for <see cref="AnswerTo"/>; null if the message needs no answer.</returns>
@@ -41,11 +48,30 @@ internal sealed class RequestServer(ImageCache images, IEngine engine)
             default:
                 var cancellation = new CancellationTokenSource();
                 _cancellations[message.Id] = cancellation;
-                return new Work(message, null, cancellation.Token);
+                AskRunner? runner = message.Request is AskHook ask
+                    ? new AskRunner(
+                        ask,
+                        images,
+                        engine,
+                        () => Stopwatch.GetElapsedTime(0),
+                        bytes => Hold(ask.Tenant, bytes),
+                        cancellation.Token
+                    )
+                    : null;
+                return new Work(message, null, cancellation.Token) { Ask = runner };
         }
     }
 
-    public Answer AnswerTo(Work work) => new(work.Message.Id, Handle(work));
+    /// <returns>Null if the work needs another turn, which only an ask does.</returns>
+    public Answer? AnswerTo(Work work)
+    {
+        if (Handle(work) is not { } response)
+            return null;
+        work.Ask?.Dispose();
+        if (work.Slot is null)
+            _cancellations.TryRemove(work.Message.Id, out _);
+        return new Answer(work.Message.Id, response);
+    }
 
     /// <summary>Cancels all requests, and drops all programs.</summary>
     public void Clear()
@@ -67,10 +93,14 @@ internal sealed class RequestServer(ImageCache images, IEngine engine)
             _ => new(RequestFailure.Bug, $"{failure.GetType().Name}: {failure.Message}\n{failure.StackTrace}"),
         };
 
-    private WorkerResponse Handle(Work work)
+    private long Hold(string tenant, long bytes) => _askBytes.AddOrUpdate(tenant, bytes, (_, sum) => sum + bytes);
+
+    private WorkerResponse? Handle(Work work)
     {
         try
         {
+            if (work.Ask is { } ask)
+                return ask.RunTurn();
             if (work.Message.Request is not Step step)
                 return _tools.Handle(work.Message.Request, work.Cancellation);
             if (work.Slot!.Program is { } program)
@@ -85,11 +115,6 @@ internal sealed class RequestServer(ImageCache images, IEngine engine)
         {
             work.Slot?.Program = null;
             return FailureOf(failure, isStep: work.Slot is not null);
-        }
-        finally
-        {
-            if (work.Slot is null)
-                _cancellations.TryRemove(work.Message.Id, out _);
         }
     }
 

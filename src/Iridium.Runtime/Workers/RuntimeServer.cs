@@ -29,8 +29,8 @@ internal sealed class RuntimeServer : IDisposable
         IEngine engine = usesJit ? new JitEngine(_compilations.Add) : Interpreter.Instance;
         _demand = new JitDemand(engine, TimeProvider.System);
         _server = new RequestServer(new ImageCache(), _demand);
-        _requests = new WorkQueue<RequestServer.Work>(AnswerTo, answer, _disposed.Token);
-        _computations = new WorkQueue<RequestServer.Work>(AnswerTo, answer, _disposed.Token);
+        _requests = new WorkQueue<RequestServer.Work>(AnswerTo, Queue, answer, _disposed.Token);
+        _computations = new WorkQueue<RequestServer.Work>(AnswerTo, Queue, answer, _disposed.Token);
         _requests.Start("iridium-vm", threads + 1);
         _computations.Start("iridium-compute", threads, lowerPriority);
         if (usesJit)
@@ -40,12 +40,8 @@ internal sealed class RuntimeServer : IDisposable
     /// <summary>Queues a request. It does not block.</summary>
     public void Post(WorkerMessage message)
     {
-        if (_server.Accept(message) is not { } work)
-            return;
-        WorkQueue<RequestServer.Work> queue = message.Request is Step { IsContinuation: true }
-            ? _computations
-            : _requests;
-        queue.Add(message.Tenant, work);
+        if (_server.Accept(message) is { } work)
+            Queue(work);
     }
 
     public void Dispose()
@@ -54,10 +50,18 @@ internal sealed class RuntimeServer : IDisposable
         _server.Clear();
     }
 
-    private Answer AnswerTo(RequestServer.Work work)
+    /// <remarks>A tenant's asks are a party of their own, so they pass the steps of its programs.</remarks>
+    private void Queue(RequestServer.Work work)
     {
-        Answer answer = _server.AnswerTo(work);
-        return _demand.IsHigh ? answer with { NeedsJit = true } : answer;
+        (_, string tenant, WorkerRequest request) = work.Message;
+        bool isComputation = request is Step { IsContinuation: true } || work.Ask is { IsComputation: true };
+        (isComputation ? _computations : _requests).Add(work.Ask is null ? tenant : $"{tenant} asks", work);
+    }
+
+    private Answer? AnswerTo(RequestServer.Work work)
+    {
+        Answer? answer = _server.AnswerTo(work);
+        return answer is not null && _demand.IsHigh ? answer with { NeedsJit = true } : answer;
     }
 
     private void CompileHotCode()

@@ -66,6 +66,13 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
             ComputeBase(var id, var code, var limits) => new BaseComputed(
                 VersionBase.Compute(new(id, code.Template, images.Find(code), RuntimeOptions.Default), limits, copies)
             ),
+            FindUnshared(var id, var code, var limits) => new UnsharedFound(
+                VersionBase.FindUnshared(
+                    new(id, code.Template, images.Find(code), RuntimeOptions.Default),
+                    limits,
+                    copies
+                )
+            ),
             TryCall trial => new CallTrial(trial, images, copies).Run(),
             ReadAnswers read => new BacktestRunner(images, copies).Read(read),
             RunBacktest backtest => new BacktestRunner(images, copies).Run(backtest),

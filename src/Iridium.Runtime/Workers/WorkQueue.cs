@@ -6,10 +6,16 @@ namespace Iridium.Runtime.Workers;
 /// <summary>
 /// A fixed number of threads, which tenants share by the time that they have used. It is thread-safe.
 /// </summary>
-/// <param name="handle">Does the work of an item. It must not throw.</param>
+/// <param name="handle">Gives an item a turn, and returns null if it needs another. It must not throw.</param>
+/// <param name="resume">Queues such an item again.</param>
 /// <param name="answer">Receives each answer, and whether further work is waiting. It must not throw.</param>
 /// <param name="stopped">Ends the threads.</param>
-internal sealed class WorkQueue<T>(Func<T, Answer> handle, Action<Answer, bool> answer, CancellationToken stopped)
+internal sealed class WorkQueue<T>(
+    Func<T, Answer?> handle,
+    Action<T> resume,
+    Action<Answer, bool> answer,
+    CancellationToken stopped
+)
     where T : class
 {
     private readonly FairQueue<string, T> _queue = new() { MaxDebt = TimeSpan.TicksPerSecond };
@@ -95,14 +101,17 @@ internal sealed class WorkQueue<T>(Func<T, Answer> handle, Action<Answer, bool> 
             turn = next;
         }
         long began = Stopwatch.GetTimestamp();
-        Answer result = handle(turn.Item);
+        Answer? result = handle(turn.Item);
         bool hasMore;
         lock (_lock)
         {
             _queue.Complete(turn.Party, Stopwatch.GetElapsedTime(began).Ticks);
             hasMore = _queue.Count > 0;
         }
-        answer(result, hasMore);
+        if (result is null)
+            resume(turn.Item);
+        else
+            answer(result, hasMore);
         return true;
     }
 }

@@ -232,6 +232,12 @@ internal sealed record ComputeBase(ProgramId Id, StoredVersion Code, RecordedLim
 /// <param name="Base">Empty if the version needs none.</param>
 internal sealed record BaseComputed(byte[] Base) : WorkerResponse;
 
+/// <summary>Runs the top-level code of a version with hooks. The answer is <see cref="UnsharedFound"/>.</summary>
+internal sealed record FindUnshared(ProgramId Id, StoredVersion Code, RecordedLimits Limits) : WorkerRequest;
+
+/// <param name="Place">See <see cref="VersionBase.FindUnshared"/>.</param>
+internal sealed record UnsharedFound(SourceLocation? Place) : WorkerResponse;
+
 /// <summary>Makes a call on a copy of a program. The answer is <see cref="CallTried"/>.</summary>
 /// <param name="Offer">The version that the copy is upgraded to first; null if it is up to date.</param>
 internal sealed record TryCall(

@@ -11,11 +11,13 @@ else if (string.IsNullOrEmpty(builder.Configuration["Iridium:Store:Location"]))
     automations.UseSqlite(Path.Combine(builder.Environment.ContentRootPath, "iridium.db"));
 automations
     .AddEvent<OrderPlaced>("order.placed")
+    .AddHook<OrderPlaced, Refusal>("order.check", new() { Timeout = TimeSpan.FromSeconds(2) })
     .AddHostModule<Buyers>("buyers")
     .AddHostModule<Owner>("owner")
     // When you change a script, raise its version. The shops that have installed it then get the new code.
     .AddRecipeFile("rules", version: 1, "Scripts/rules.py")
     .AddRecipeFile("digest", version: 1, "Scripts/digest.py")
+    .AddRecipeFile("stock", version: 1, "Scripts/stock.py")
     .AddHealthEventHandler<IMessageSender>(
         async (health, sender, _) =>
         {
@@ -47,14 +49,19 @@ shops.MapPut("/", async (string shop, IIridiumAdmin iridium) =>
 });
 
 RouteGroupBuilder buyers = shops.MapGroup("/buyers/{buyer:alpha:maxlength(64)}");
-buyers.MapPost(
-    "/orders/{item}",
-    (string shop, string buyer, string item, IIridiumClient iridium) =>
-        // This returns when the event is stored. Its receipt names the automations that get it.
-        iridium
-            .ForTenant(shop)
-            .PublishAsync(new IridiumEvent("order.placed", new OrderPlaced(item)) { Subject = buyer })
-);
+buyers.MapPost("/orders/{item}", async (string shop, string buyer, string item, IIridiumClient iridium) =>
+{
+    IIridiumClient tenant = iridium.ForTenant(shop);
+    var order = new OrderPlaced(item);
+    HookResult<Refusal> result = await tenant.AskAsync<Refusal>("order.check", order, subject: buyer);
+    if (result.Answers is [var first, ..])
+        return Results.Conflict(first.Value.Reason);
+    // A rule that has failed might have refused. If an order matters more than a rule, go on instead.
+    if (result.Failures.Count > 0)
+        return Results.Problem("The shop cannot take orders now.", statusCode: 503);
+    // This returns when the event is stored. Its receipt names the automations that get it.
+    return Results.Ok(await tenant.PublishAsync(new IridiumEvent("order.placed", order) { Subject = buyer }));
+});
 buyers.MapDelete("/", (string shop, string buyer, IIridiumAdmin iridium) =>
     iridium.ForTenant(shop).EraseSubjectAsync(buyer)
 );

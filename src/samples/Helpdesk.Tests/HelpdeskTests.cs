@@ -68,6 +68,22 @@ public sealed class HelpdeskTests(HelpdeskApplication application) : IClassFixtu
     }
 
     [Fact]
+    public async Task A_company_can_turn_away_spam()
+    {
+        using HttpClient company = await SignInAsync("spammed");
+        await application.Services.GetRequiredService<IIridiumAdmin>().ForTenant("spammed").InstallRecipeAsync("spam");
+
+        using HttpResponseMessage refused = await company.PostAsJsonAsync(
+            "/tickets",
+            new TicketCreated("Eve", "Lottery")
+        );
+        await OpenAsync(company, "Ada", "Help");
+
+        Assert.Contains("This looks like spam.", await refused.Content.ReadAsStringAsync());
+        Assert.Single(await ListAsync(company));
+    }
+
+    [Fact]
     public async Task A_company_gets_one_mail_when_its_automation_starts_to_fail()
     {
         using HttpClient company = await SignInAsync("failing");

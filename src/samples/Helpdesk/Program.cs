@@ -27,6 +27,7 @@ builder
     .Services.AddIridium(options => options.Store.Location = postgres ?? "iridium.db")
     .AddEvent<TicketCreated>("ticket.created")
     .AddEvent<TicketAnswered>("ticket.answered")
+    .AddHook<TicketCreated, Refusal>("ticket.check", new() { Timeout = TimeSpan.FromSeconds(2) })
     .UseOutbox<HelpdeskDb>()
     .AddHostModule<Tickets>("tickets")
     .AddHostModule<Crm>("crm", _ => new() { RateLimit = "crm", Retry = new() })
@@ -34,6 +35,7 @@ builder
     .AddRateLimit("crm", new() { PerSecond = 50, Concurrency = 10 })
     .AddRecipeFile("rules", version: 1, "Scripts/rules.py", expireAfter: TimeSpan.FromDays(30))
     .AddRecipeFile("digest", version: 1, "Scripts/digest.py")
+    .AddRecipeFile("spam", version: 1, "Scripts/spam.py")
     .AddHealthEventHandler<MailServer>((health, mail, _) => mail.ReportAsync(health))
     .UseCluster(builder.Configuration["NodeAddress"] ?? "127.0.0.1");
 

@@ -12,6 +12,9 @@ public sealed record TicketCreated([Required, MaxLength(200)] string Customer, [
 /// <summary>An agent has answered. The event's subject is the ticket's id.</summary>
 public sealed record TicketAnswered([Required, MaxLength(10_000)] string Text);
 
+/// <summary>Keeps a ticket from being opened.</summary>
+public sealed record Refusal(string Reason);
+
 /// <summary>What the page calls. The company always comes from the signed-in user, never from the request.</summary>
 public static class TicketRoutes
 {
@@ -25,7 +28,12 @@ public static class TicketRoutes
         tickets.MapGet("/{id}/status", GetStatusAsync);
     }
 
-    private static async Task<Ticket> CreateAsync(TicketCreated created, ClaimsPrincipal user, HelpdeskDb db)
+    private static async Task<IResult> CreateAsync(
+        TicketCreated created,
+        ClaimsPrincipal user,
+        HelpdeskDb db,
+        IIridiumClient iridium
+    )
     {
         var ticket = new Ticket
         {
@@ -33,12 +41,18 @@ public static class TicketRoutes
             Customer = created.Customer,
             Title = created.Title,
         };
+        // A rule that has failed must not keep a customer from getting help, so its failure is ignored.
+        HookResult<Refusal> result = await iridium
+            .ForTenant(ticket.Company)
+            .AskAsync<Refusal>("ticket.check", created, ticket.Id);
+        if (result.Answers is [var first, ..])
+            return Results.Problem(first.Value.Reason, statusCode: StatusCodes.Status422UnprocessableEntity);
         // begin-snippet: helpdesk-publish
         db.Add(ticket);
         db.Publish(ticket.Company, new TicketCreated(ticket.Customer, ticket.Title), subject: ticket.Id);
         await db.SaveChangesAsync(); // The event exists if, and only if, this commits.
         // end-snippet
-        return ticket;
+        return Results.Ok(ticket);
     }
 
     private static async Task<IResult> AnswerAsync(

@@ -64,6 +64,28 @@ public abstract class ClientContractTests(TestApplication node)
     private IIridiumTenants Tenants => node.Application.Services.GetRequiredService<IIridiumTenants>();
 
     [Fact]
+    public async Task A_hook_is_asked_once_or_about_several_requests()
+    {
+        const string Price =
+            "import iridium\n@iridium.hook('price')\ndef price(order): return [10, 'ten', None][order['kind']]";
+        await Client.DeployAsync("pricing", new ProgramSource(Price, "pricing.py"));
+        var ample = TimeSpan.FromSeconds(30);
+
+        HookResult<int> one = await Client.AskAsync<int>("price", new { Kind = 0 }, "ada", ample);
+        IReadOnlyList<HookResult<int>> several = await Client.AskAllAsync<int>(
+            "price",
+            [.. Enumerable.Range(0, 4).Select(kind => new HookRequest(new { Kind = kind }) { Timeout = ample })]
+        );
+
+        Assert.Equal([new("pricing", 10)], one.Answers);
+        Assert.Equal(
+            [(1, 0), (0, 1), (0, 0), (0, 1)],
+            several.Select(each => (each.Answers.Count, each.Failures.Count))
+        );
+        Assert.StartsWith("pricing.py:3  IndexError", several[3].Failures[0].Reason);
+    }
+
+    [Fact]
     public async Task A_deploy_chooses_settings()
     {
         var source = new ProgramSource(

@@ -15,6 +15,27 @@ public sealed class EventCommandTests(DaemonTenant daemon) : IClassFixture<Daemo
         """;
 
     [Fact]
+    public async Task A_hook_is_asked()
+    {
+        using var folder = new TemporaryFolder();
+        string file = folder.File("half.py");
+        await File.WriteAllTextAsync(
+            file,
+            "import iridium\n@iridium.hook('half')\ndef half(number): return number / 2"
+        );
+        (await daemon.RunAsync("deploy", file)).Succeeded();
+
+        Assert.Equal("half: 1.5", (await daemon.RunAsync("ask", "half", "3", "--timeout=30s")).Succeeded());
+        Assert.Equal(
+            """{"answers":[{"deployment":"half","value":1.5}],"failures":[]}""",
+            (await daemon.RunAsync("ask", "half", "3", "--timeout=30s", "--output=json")).Succeeded()
+        );
+        Assert.Contains("half has not answered", (await daemon.RunAsync("ask", "half", "x", "--timeout=30s")).Failed());
+        Assert.Contains("at most 30 seconds", (await daemon.RunAsync("ask", "half", "--timeout=1m")).Failed());
+        (await daemon.RunAsync("deployments", "delete", "half", "--yes")).Succeeded();
+    }
+
+    [Fact]
     public async Task Events_are_published_listed_and_discarded()
     {
         string file = Path.Combine(Directory.CreateTempSubdirectory().FullName, "rules.py");

@@ -38,6 +38,14 @@ public sealed class DemoShopTests : IAsyncLifetime
         var failed = new ProgramQuery { Deployment = "shipping", Status = ProgramStatus.Failed };
         await Poll.UntilAsync(async () => await shop.CountProgramsAsync(failed) == 20 && _log.Count("Shipped") == 100);
         Assert.All(await shop.ListDeploymentsAsync().ToListAsync(), automation => Assert.Empty(automation.Warnings));
+        await shop.Context.Node.Current!.Asks.FlushAsync();
+        var lower = new DeployOptions { Settings = new Dictionary<string, object?> { ["MAXIMUM"] = 95 } };
+        IDeploymentHandle checkout = shop.GetDeploymentHandle("checkout");
+        Backtest refused = (await checkout.PlanAsync((await checkout.GetSourceAsync())!, lower)).Backtest!;
+        Assert.NotEmpty(refused.ChangedSubjects);
+        Assert.All(refused.ChangedSubjects, order =>
+            Assert.True(12.50m + (int.Parse(order[6..]) - 1000) * 37 % 90 > 95)
+        );
 
         // An order below the minimum has not reached the line that sends the voucher, which is the function's last.
         var small = new RunQuery

@@ -3,6 +3,7 @@ using Iridium.Actors.Engine.Protocol;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Tenants;
 using Iridium.Actors.Engine.Workers;
+using Iridium.Actors.Features.Hooks;
 
 namespace Iridium.Actors.Engine.Node;
 
@@ -12,7 +13,9 @@ internal sealed class NodeResources(
     TenantRegistry tenants,
     MemoryBudget memory,
     WorkerPool workers,
-    ClusterClock clock
+    ClusterClock clock,
+    HookCatalog hooks,
+    AskLog asks
 )
 {
     public WorkerPool Workers => workers;
@@ -30,6 +33,8 @@ internal sealed class NodeResources(
                 workers.Fail(worker, "it used far more CPU time than its tenant's fuel per second allows");
         }
         tenants.RefreshChanged();
+        hooks.RefreshChanged();
+        asks.FlushIfDue();
     }
 
     public void OnTenantChanged(Tenant tenant)

@@ -6,6 +6,7 @@ using Iridium.Actors.Engine.Tenants;
 using Iridium.Actors.Engine.Workers;
 using Iridium.Actors.Features.Deployments;
 using Iridium.Actors.Features.Events;
+using Iridium.Actors.Features.Hooks;
 using Iridium.Actors.Features.Links;
 using Iridium.Actors.Features.RateLimits;
 using Iridium.Actors.Features.Schedules;
@@ -38,7 +39,9 @@ internal sealed record NodeServices(
     EventPublisher Publisher,
     SchedulePublisher Schedules,
     LinkIssuer Links,
-    UpgradeSource Upgrades
+    UpgradeSource Upgrades,
+    HookCatalog Hooks,
+    AskLog Asks
 )
 {
     public RuntimeOptions RuntimeOptions => field ??= Options.ForRuntime();

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Threading.RateLimiting;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Workers;
+using Iridium.Actors.Features.Hooks;
 using Iridium.Actors.Features.Secrets;
 using Iridium.Runtime.Runs;
 
@@ -161,6 +162,8 @@ internal sealed class Tenant
     public ActivityWindow Activity { get; } = new();
 
     public ConfirmedSecrets ConfirmedSecrets { get; } = new();
+
+    public TenantHooks Hooks => LazyInitializer.EnsureInitialized(ref field, () => new(Environment.Time));
 
     /// <summary>Writes usage that no commit has. It is null for the owner of a worker that serves no tenant.</summary>
     public Func<DeploymentUsage, bool, Task>? UsageWriter { get; init; }

@@ -102,7 +102,7 @@ internal sealed class Worker(int maxFrameBytes)
 
     /// <summary>What a <see cref="WorkerWatch"/> needs to know.</summary>
     /// <param name="Oldest">The id of the oldest unanswered request; 0 if there is none.</param>
-    /// <param name="IsHeldUp">Whether the node does not read the worker's answers at the moment.</param>
+    /// <param name="IsHeldUp">Whether the oldest request is not to blame for the time that passes.</param>
     public readonly record struct Load(long Oldest, bool IsOldestCancelled, long Requests, bool IsHeldUp);
 
     /// <summary>Completes when the worker takes requests. It never does if the worker fails to start.</summary>
@@ -236,7 +236,12 @@ internal sealed class Worker(int maxFrameBytes)
         {
             long oldest = _sent.Count == 0 ? 0 : _sent.Keys.Min();
             bool isCancelled = oldest != 0 && _sent[oldest].IsCancelled;
-            return new Load(oldest, isCancelled, _lastId, IsHeldUp: Answers.HasWaiting);
+            // An ask takes turns with later requests, so their CPU time is not its own. The node cancels it in time.
+            bool isAsk =
+                oldest != 0
+                && !isCancelled
+                && _sent[oldest].Message.Request is Runtime.Hooks.AskHook { Items.IsEmpty: false };
+            return new Load(oldest, isCancelled, _lastId, IsHeldUp: Answers.HasWaiting || isAsk);
         }
     }
 

@@ -118,6 +118,19 @@ internal sealed class WorkerPool(
     /// <summary>How many programs and requests wait for workers that have not been started.</summary>
     public int WaitingUsers { get; private set; }
 
+    /// <summary>The workers that stay while there is room, however long they are idle, by their tenants.</summary>
+    public ConcurrentDictionary<string, WorkerKey> Kept { get; } = [];
+
+    /// <summary>Whether another worker could start without an eviction.</summary>
+    public bool HasRoom
+    {
+        get
+        {
+            lock (_lock)
+                return _policy.HasRoom(_all.Values, environment.Milliseconds);
+        }
+    }
+
     private bool HasNative => Launcher.NativePath is not null;
 
     /// <summary>Sets who creates the <see cref="WorkerActor"/>s. Workers that were needed earlier start then.</summary>
@@ -266,8 +279,9 @@ internal sealed class WorkerPool(
             [
                 .. _all.Values.Where(entry => entry.Settings is not null && entry.Worker.Key is not null),
             ];
+            HashSet<WorkerKey> kept = [.. Kept.Values];
             foreach (Entry entry in assigned)
-                Maintain(entry, now);
+                Maintain(entry, now, isKept: kept.Contains(entry.Worker.Key!));
             foreach (WorkerKey key in _deaths.Keys.Where(key => now - _deaths[key].LatestAt > DeathMemoryMilliseconds))
                 _deaths.Remove(key);
             foreach ((WorkerKey key, long neededAt) in _neededJitAt)
@@ -324,7 +338,7 @@ internal sealed class WorkerPool(
             IsNative = HasNative && !_neededJitAt.ContainsKey(key),
         }.Within(_addressSpaceLimit);
 
-    private bool HasWorker(WorkerKey key) => _current.GetValueOrDefault(key) is { Phase: not WorkerPhase.Waiting };
+    public bool HasWorker(WorkerKey key) => _current.GetValueOrDefault(key) is { Phase: not WorkerPhase.Waiting };
 
     private bool IsNative(Entry entry) => entry.Settings is { IsNative: true } && HasNative;
 
@@ -524,7 +538,7 @@ internal sealed class WorkerPool(
             _current.TryRemove(key, out _);
     }
 
-    private void Maintain(Entry entry, long now)
+    private void Maintain(Entry entry, long now, bool isKept)
     {
         WorkerKey key = entry.Worker.Key!;
         if (entry.Worker.TakeNeedForJit())
@@ -536,7 +550,7 @@ internal sealed class WorkerPool(
             key.Role == WorkerRole.Tools
                 ? Math.Min(ToolsIdleMilliseconds, options.IdleTimeout.TotalMilliseconds)
                 : options.IdleTimeout.TotalMilliseconds;
-        if (entry.Users.Count == 0 && (entry.IsRetired || idle > maxIdle))
+        if (entry.Users.Count == 0 && (entry.IsRetired || (idle > maxIdle && !isKept)))
         {
             Retire(entry);
             entry.Worker.End("it was no longer needed");

@@ -16,6 +16,8 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
         CancellationToken cancellationToken
     )
     {
+        if (options.Program?.Contains($"/{EventNames.AskKeyPrefix}", StringComparison.Ordinal) == true)
+            throw new ArgumentException("An archive cannot hold the ask of a hook. Debug it in the dashboard.");
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         var exporter = new Exporter(store, tenant, options, destination, cancellationToken)
         {

@@ -38,7 +38,7 @@ internal sealed record PortableRun(
 /// <param name="Closing">The program of its name, if that has a stored <see cref="Closure"/>.</param>
 internal sealed record ExportedRun(long Number, long? Closing, PortableRun Run);
 
-/// <summary>Reads a tenant's log for an archive.</summary>
+/// <summary>Reads a tenant's log for an archive, without the sample of its asks.</summary>
 /// <param name="program">The only program whose runs are read; null for all.</param>
 internal sealed class EventExport(SqlDatabase database, string tenant, string? program)
 {
@@ -51,7 +51,10 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? p
 
     public Task<IReadOnlyList<ExportedEvent>> ListEventsAsync(ExportedEvent? after)
     {
-        SqlText next = $"FROM iridium_event e WHERE tenant = {Owner} AND number > {after?.Number ?? 0} ORDER BY number";
+        SqlText next = $"""
+            FROM iridium_event e WHERE tenant = {Owner} AND number > {after?.Number ?? 0} AND NOT {EventLog.IsAsk}
+            ORDER BY number
+            """;
         return database.QueryAsync(
             tenant,
             $"SELECT * FROM iridium_event e WHERE {Db.Page("iridium_event", "e", next)} ORDER BY number",
@@ -104,7 +107,7 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? p
         SqlText runs = $"FROM iridium_run r LEFT JOIN iridium_event e ON e.tenant = r.tenant AND e.number = r.event";
         SqlText next = $"""
             {runs} WHERE r.tenant = {Owner} AND r.number > {after?.Number ?? 0}
-                AND (r.status <> 'queued' OR r.call IS NOT NULL)
+                AND (r.status <> 'queued' OR r.call IS NOT NULL) AND NOT {EventLog.IsAsk}
                 AND (e.number IS NOT NULL OR (r.event IS NULL
                     AND (r.status IN ('failed', 'queued') OR (r.ended_at IS NULL {IsOlder}))
                     AND (+r.instance < 0

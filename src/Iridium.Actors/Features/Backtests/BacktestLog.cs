@@ -13,6 +13,9 @@ internal sealed record BacktestLog(string[] Subjects, ILookup<string, EventOutli
     public const int MaxExamined = 500_000,
         MaxEvents = 100_000;
 
+    /// <summary>The latest asks that are tried. They have their own window, so that they push out no event.</summary>
+    private const int MaxAsks = 10_000;
+
     /// <summary>A week of a schedule that runs every five minutes. A more frequent one starts later.</summary>
     private const int MaxOccurrences = 2016;
 
@@ -25,9 +28,14 @@ internal sealed record BacktestLog(string[] Subjects, ILookup<string, EventOutli
     /// <summary>Whether the log has earlier events, which any subject may lack.</summary>
     public bool IsCut { get; private init; }
 
-    /// <param name="latestFirst">The tenant's log.</param>
+    /// <inheritdoc cref="Backtest.IsSample"/>
+    public bool IsSample { get; private init; }
+
+    /// <param name="latestFirst">The tenant's log, without its asks.</param>
+    /// <param name="latestAsks">Those, in the same order.</param>
     public static async Task<BacktestLog> ReadAsync(
         IAsyncEnumerable<EventOutline> latestFirst,
+        IAsyncEnumerable<EventOutline> latestAsks,
         Candidate candidate,
         DateTimeOffset now,
         Func<DateTimeOffset> clock
@@ -47,6 +55,15 @@ internal sealed record BacktestLog(string[] Subjects, ILookup<string, EventOutli
                 events.Add(logged);
         }
         bool isCut = IsFull();
+        List<EventOutline> asks = [];
+        if (handlers.Any(handler => handler.IsHook))
+            asks = await latestAsks
+                .Take(MaxExamined / 5)
+                .Where(ask => handlers.Any(handler => ask.Header.IsFor(deployment, handler)))
+                .Take(MaxAsks)
+                .ToListAsync()
+                .ConfigureAwait(false);
+        events = [.. events.Concat(asks).OrderByDescending(logged => (logged.PublishedAt, logged.Number))];
         DateTimeOffset? start = null;
         if (handlers.Any(handler => handler.Times is not null))
             start = Shorten(FindRealStart(candidate, events) ?? oldest, now, handlers);
@@ -58,6 +75,7 @@ internal sealed record BacktestLog(string[] Subjects, ILookup<string, EventOutli
         {
             SchedulesStart = start,
             IsCut = isCut,
+            IsSample = asks.Count == MaxAsks || asks.Exists(ask => ask.Header.Source == EventNames.SampledAskSource),
         };
 
         bool IsFull() =>

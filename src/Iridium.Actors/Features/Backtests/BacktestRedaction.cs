@@ -18,6 +18,10 @@ internal static class BacktestRedaction
         HashSet<string> known =
         [
             "publish",
+            .. candidate
+                .Template.ParsedHandlers.Concat(candidate.Previous?.Template.ParsedHandlers ?? [])
+                .Where(one => one.IsHook)
+                .Select(one => one.Pattern),
             .. candidate.Template.HostFunctions,
             .. candidate.Previous?.Template.HostFunctions ?? [],
         ];

@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
+using System.Text.Json;
 using Iridium.Actors.Client;
 using Iridium.Actors.Engine.Node;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Tenants;
 using Iridium.Actors.Features.Events;
+using Iridium.Actors.Features.Hooks;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Backtests;
@@ -105,7 +107,7 @@ internal sealed class Backtester : IDisposable
                 _dependent.Contains(subject) && (isPartial || _links.GroupOf(subject).Count > company),
             (subject, failure) => CopyOf(subject, failure, log, tenantId)
         );
-        return result with { LacksOlderEvents = log.IsCut };
+        return result with { LacksOlderEvents = log.IsCut, IsSample = log.IsSample };
 
         async Task RunAllAsync()
         {
@@ -355,15 +357,19 @@ internal sealed class Backtester : IDisposable
                 || !subjects.TryGetValue(request.Subject, out SubjectHistory? subject)
             )
                 throw TenantCopies.Impossible("it lists a request that is not of the backtest");
-            if (
-                subject.Today.Length >= MaxRejections
-                || HostCalls.CheckArguments(host, request.Function) is not { } error
-            )
+            if (subject.Today.Length >= MaxRejections || Check(request) is not { } error)
                 continue;
             subjects[request.Subject] = subject with { Today = subject.Today.Add((request.Request, error)) };
             isRejected = true;
         }
         return isRejected;
+
+        HostResultData? Check(WantedRead request) =>
+            !request.IsAnswer ? HostCalls.CheckArguments(host, request.Function)
+            : HookAnswers.Read<JsonElement>(_node.Host, request.Function.Name, request.Function.Arguments).Mismatch
+                is { } mismatch
+                ? HostResultData.Error(HookAnswers.ErrorType, mismatch)
+            : null;
     }
 
     /// <returns>False if the answers are too large for a request.</returns>

@@ -46,7 +46,7 @@ internal sealed class DraftRunner(
         var deployer = new Deployer(tenant, name, new DeployOptions(), context, node, store, cancellationToken);
         Candidate candidate = await deployer.CompileAsync(source).ConfigureAwait(false);
         if (candidate.Template is not { ProgramKind: ProgramKind.Service, ParsedHandlers: [_, ..] handlers })
-            throw new ArgumentException("The draft has no handler. Add one with @on, or call its functions in a test.");
+            throw new ArgumentException("The draft has no handler. Add @on or @hook, or call its functions in a test.");
         DateTimeOffset now = node.Clock.Now;
         var queries = new BacktestQueries(store.Database, tenant);
         (PastEvent? logged, EventOutline[] related) = await FindAsync(queries, wanted).ConfigureAwait(false);
@@ -166,8 +166,13 @@ internal sealed class DraftRunner(
             string webhook = type[EventNames.WebhookPrefix.Length..];
             return new ReceivedRequest("POST", "", headers, body).ToEvent(webhook, Sample, now);
         }
-        var example = new IridiumEvent(type, data) { Subject = Sample, Id = Sample };
-        StoredEvent stored = new IridiumEvents(tenant, context).ToStored(example, out _);
+        bool isAsk = EventNames.IsAsk(type);
+        var example = new IridiumEvent(isAsk ? type[EventNames.HookPrefix.Length..] : type, data)
+        {
+            Subject = Sample,
+            Id = Sample,
+        };
+        StoredEvent stored = new IridiumEvents(tenant, context).ToStored(example, out _, isAsk);
         stored.At = now;
         return stored;
     }

@@ -232,8 +232,12 @@ internal sealed class Deployer(
     /// <remarks>A deploy that changes nothing announces it too: an earlier one may have failed before it did.</remarks>
     private async Task<Deployment> ConfirmAsync(DeploymentRecord written)
     {
-        if (written.Version > 1)
+        // A call finds a first version by its name, but an ask knows only the versions that were announced.
+        bool hasHooks = Handler.Parse(written.Handlers ?? "").Any(handler => handler.IsHook);
+        if (written.Version > 1 || hasHooks)
             await AnnounceAsync().ConfigureAwait(false);
+        if (hasHooks)
+            await node.Hooks.PrepareAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
         DeploymentRecord? stored = await store
             .Deployments.FindAsync(tenant, name, written.Version)
             .ConfigureAwait(false);
@@ -357,8 +361,21 @@ internal sealed class Deployer(
             return candidate;
         string? obstacle = await FindObstacleAsync(candidate, summary).ConfigureAwait(false);
         obstacle ??= rolledBackTo > 0 && !options.AllowFailures ? FindChangedEvent(template) : null;
+        obstacle ??= template.HasHooks ? await FindUnsharedAsync(candidate.Code).ConfigureAwait(false) : null;
         obstacle ??= await FindChangeOfMeaningAsync(candidate).ConfigureAwait(false);
         return obstacle is null ? candidate : throw new DeploymentRejectedException(obstacle);
+    }
+
+    private async Task<string?> FindUnsharedAsync(StoredVersion code)
+    {
+        UnsharedFound found = await new TenantCopies(tenant, name, context, cancellationToken)
+            .AskAsync<UnsharedFound>(limits => new FindUnshared(new ProgramId(tenant, name), code, limits))
+            .ConfigureAwait(false);
+        return found.Place is not { } place
+            ? null
+            : $"'{name}' has a hook, so its top-level code must give every ask the same state. "
+                + $"At {Excerpt.Of($"{place}")}, it uses the clock, random numbers, the host or another program, or "
+                + "computes for too long, so nothing was deployed. Move that into a function.";
     }
 
     private async Task<bool> HasObstacleAsync(Template version) =>

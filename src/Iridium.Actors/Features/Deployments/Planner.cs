@@ -106,12 +106,12 @@ internal sealed class Planner(
         if (!candidate.HasHandlers)
             return plan;
         DateTimeOffset now = node.Clock.Now;
-        IAsyncEnumerable<EventOutline> events = new BacktestQueries(store.Database, tenant).ReadBackwardAsync(
-            new EventQuery(),
-            cancellationToken
-        );
+        var queries = new BacktestQueries(store.Database, tenant);
+        IAsyncEnumerable<EventOutline> events = queries.ReadBackwardAsync(asks: false, cancellationToken);
         BacktestLog log = await BacktestLog
-            .ReadAsync(events, candidate, now, () => node.Clock.Now)
+            .ReadAsync(events, queries.ReadBackwardAsync(asks: true, cancellationToken), candidate, now, () =>
+                node.Clock.Now
+            )
             .ConfigureAwait(false);
         int total = log.Subjects.Length;
         StoredVersion draft = candidate.IsUnchanged ? candidate.Previous! : candidate.Code;

@@ -55,6 +55,14 @@ internal sealed class EventLog(SqlDatabase database)
 
     private const int RemovalPage = 500;
 
+    /// <summary>
+    /// Asks count as a webhook of this name, which no other can have, so their ids push out no others.
+    /// </summary>
+    private const string Asks = "/";
+
+    /// <summary>The condition that an event <c>e</c> is the ask of a hook. It is never null.</summary>
+    public static readonly SqlText IsAsk = $"(COALESCE(e.webhook, '') = '{SqlText.Raw(Asks)}')";
+
     /// <summary>What <see cref="ToHeader"/> needs from an event <c>e</c>.</summary>
     public static readonly SqlText HeaderColumns = $"e.id, e.type, e.source, e.subject, e.happened_at";
 
@@ -96,6 +104,8 @@ internal sealed class EventLog(SqlDatabase database)
 
     /// <param name="EndedAt">When the last of its runs has ended; null if none has.</param>
     private sealed record Aged(long Tenant, long Number, DateTimeOffset? EndedAt);
+
+    private sealed record Measured(DateTimeOffset PublishedAt, long Number, long Bytes);
 
     private sealed record Surplus(string Webhook, long Ids);
 
@@ -261,14 +271,17 @@ internal sealed class EventLog(SqlDatabase database)
     )
     {
         bool isOfWebhook = header.Source.StartsWith(EventNames.WebhookSourcePrefix, StringComparison.Ordinal);
-
+        string? sender =
+            EventNames.IsAsk(header.Type) ? Asks
+            : isOfWebhook ? header.Source[EventNames.WebhookSourcePrefix.Length..]
+            : null;
         (string, SqlValue)[] columns =
         [
             ("tenant", tenant),
             ("id_hash", identity.IdHash),
             ("source_hash", identity.SourceHash),
             ("content_hash", identity.ContentHash),
-            ("webhook", isOfWebhook ? header.Source[EventNames.WebhookSourcePrefix.Length..] : null),
+            ("webhook", sender),
             ("expires_at", RunTable.After(publishedAt, Retention)),
             ("id", header.Id),
             ("type", header.Type),
@@ -308,6 +321,46 @@ internal sealed class EventLog(SqlDatabase database)
         SqlText deletion = $"DELETE FROM iridium_run WHERE {calls} AND started_at < {before}";
         while (await database.DeleteAsync(NodeTask.Housekeeping, deletion).ConfigureAwait(false) > 0)
             continue;
+        await RemoveAsync(tenant, before, SqlText.Empty).ConfigureAwait(false);
+    }
+
+    /// <summary>Removes a tenant's oldest asks, as far as they take more than some bytes with their runs.</summary>
+    public async Task PruneAsksAsync(long tenant, long maxBytes)
+    {
+        SqlText ofRun = $"{2 * RowBytes:literal} + COALESCE(length(r.packed_instance), 0)";
+        await foreach (
+            Measured ask in Paging.ReadAllAsync<Measured>(RemovalPage, ReadBefore, default).ConfigureAwait(false)
+        )
+        {
+            maxBytes -= ask.Bytes;
+            if (maxBytes >= 0)
+                continue;
+            await RemoveAsync(tenant, ask.PublishedAt.AddTicks(TimeSpan.TicksPerMicrosecond), $"AND {IsAsk}")
+                .ConfigureAwait(false);
+            return;
+        }
+
+        Task<IReadOnlyList<Measured>> ReadBefore(Measured? last) =>
+            database.QueryAsync<Measured>(
+                NodeTask.Housekeeping,
+                $"""
+                SELECT e.published_at, e.number, {RowBytes:literal} + length(e.data) + (
+                    SELECT CAST(COALESCE(SUM({ofRun}), 0) AS BIGINT)
+                    FROM iridium_run r {Db.Index("iridium_run_event")}
+                    WHERE r.tenant = e.tenant AND r.event = e.number) AS bytes
+                FROM iridium_event e {Db.Index("iridium_event_log")}
+                WHERE e.tenant = {tenant} AND e.data IS NOT NULL AND {IsAsk}
+                    {SqlText.If(
+                    last is not null,
+                    $"AND (published_at, number) < ({last?.PublishedAt}, {last?.Number})"
+                )}
+                ORDER BY e.published_at DESC, e.number DESC LIMIT {RemovalPage}
+                """
+            );
+    }
+
+    private async Task RemoveAsync(long tenant, DateTimeOffset before, SqlText filter)
+    {
         IAsyncEnumerable<Logged> oldest = Paging.ReadAllAsync<Logged>(RemovalPage, ReadAfter, CancellationToken.None);
         await foreach (long[] page in oldest.Select(one => one.Number).Chunk(RemovalPage).ConfigureAwait(false))
         {
@@ -322,7 +375,8 @@ internal sealed class EventLog(SqlDatabase database)
                 NodeTask.Housekeeping,
                 $"""
                 SELECT e.published_at, e.number FROM iridium_event e {Db.Index("iridium_event_log")}
-                WHERE e.tenant = {tenant} AND e.data IS NOT NULL AND e.published_at < {before} AND {IsFinished}
+                WHERE e.tenant = {tenant} AND e.data IS NOT NULL AND e.published_at < {before} {filter}
+                    AND {IsFinished}
                     {SqlText.If(
                     last is not null,
                     $"AND (published_at, number) > ({last?.PublishedAt}, {last?.Number})"

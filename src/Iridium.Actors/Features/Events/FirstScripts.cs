@@ -26,19 +26,19 @@ internal static class FirstScripts
     public static string For(string type, HostFunctions host)
     {
         // A field can have a name, such as "from" or "due-at", that cannot follow a dot.
-        string[] fields = [.. FieldsOf(type, host).Where(HostFunctions.IsName).Take(MaxFields)];
+        string[] fields = [.. FieldsOf(host.DataTypeOf(type), host).Where(HostFunctions.IsName).Take(MaxFields)];
+        if (EventNames.IsAsk(type))
+            return ForHook(type[EventNames.HookPrefix.Length..], fields, host.AnswerTypeOf(type), host);
         IEnumerable<string> prints = fields.Select(field => $"print(\"{field}:\", event.data.{field})");
         string whole = type.StartsWith(EventNames.WebhookPrefix, StringComparison.Ordinal)
             ? "print(event.data.body)"
             : "print(event.data)";
-        string function = string.Concat(type.Select(one => char.IsAsciiLetterOrDigit(one) ? one : '_'));
-        string literal = type.AsSpan().ContainsAny('"', '\\') ? Literals.Of(type) : $"\"{type}\"";
         return $"""
             from iridium import on
 
 
-            @on({literal})
-            def on_{function}(event):
+            @on({LiteralOf(type)})
+            def on_{NameOf(type)}(event):
                 # What you print appears under Activity.
                 print(event.type, "of", event.subject)
                 {string.Join("\n    ", prints.DefaultIfEmpty(whole))}
@@ -46,9 +46,35 @@ internal static class FirstScripts
             """;
     }
 
-    private static IEnumerable<string> FieldsOf(string type, HostFunctions host)
+    private static string ForHook(string hook, string[] fields, Type? answer, HostFunctions host)
     {
-        if (host.DataTypeOf(type) is not { } data)
+        IEnumerable<string> prints = fields.Select(field => $"print(\"{field}:\", request.{field})");
+        string example = FieldsOf(answer, host).Take(MaxFields).ToArray() is [_, ..] names
+            ? $", as in {{{string.Join(", ", names.Select(name => $"{LiteralOf(name)}: ..."))}}}"
+            : "";
+        return $"""
+            from iridium import hook
+
+
+            @hook({LiteralOf(hook)})
+            def answer_{NameOf(hook)}(request):
+                # What you print appears under Activity.
+                {string.Join("\n    ", prints.DefaultIfEmpty("print(request)"))}
+                # Return your answer{example}, or None if you have no opinion.
+                return None
+
+            """;
+    }
+
+    private static string NameOf(string type) =>
+        string.Concat(type.Select(one => char.IsAsciiLetterOrDigit(one) ? one : '_'));
+
+    private static string LiteralOf(string text) =>
+        text.AsSpan().ContainsAny('"', '\\') ? Literals.Of(text) : $"\"{text}\"";
+
+    private static IEnumerable<string> FieldsOf(Type? data, HostFunctions host)
+    {
+        if (data is null)
             return [];
         JsonTypeInfo info = host.Json.GetTypeInfo(data);
         return info.Properties.Where(one => one is { Get: not null, IsExtensionData: false }).Select(one => one.Name);

@@ -7,6 +7,7 @@ using Iridium.Actors.Engine.Node;
 using Iridium.Actors.Engine.Protocol;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Workers;
+using Iridium.Actors.Features.Hooks;
 using Iridium.Actors.Features.Pauses;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
@@ -78,10 +79,16 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
 
     /// <summary>Validates an event, and converts all but its time.</summary>
     /// <param name="mismatch">How its data differs from the declared type, if it does.</param>
-    public StoredEvent ToStored(IridiumEvent published, out string? mismatch)
+    /// <param name="isAsk">Whether its type is the name of a hook.</param>
+    public StoredEvent ToStored(IridiumEvent published, out string? mismatch, bool isAsk = false)
     {
         byte[]? json = IridiumEvent.ValidateAndSerialize(published);
-        context.CheckSize("The event's data is", json?.Length ?? ((byte[])published.Data!).Length);
+        context.CheckSize(
+            isAsk ? "The request is" : "The event's data is",
+            json?.Length ?? ((byte[])published.Data!).Length
+        );
+        if (isAsk)
+            published = published with { Type = EventNames.TypeOfHook(published.Type), Source = EventNames.AskSource };
         var stored = new StoredEvent
         {
             Type = published.Type,
@@ -192,6 +199,10 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
             .Database.ReadAsync(tenant, read => PauseTable.RequireNoTransferAsync(read, tenant))
             .ConfigureAwait(false);
         var eraser = new SubjectEraser(store.Database, tenant, subject);
+        await store
+            .Database.DeleteAsync(tenant, write => AskTable.EraseAsync(write, tenant, subject))
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
         long count = await ErasePagesAsync().ConfigureAwait(false);
         if (await eraser.AwaitCreationsAsync().WaitAsync(cancellationToken).ConfigureAwait(false))
             count += await ErasePagesAsync().ConfigureAwait(false);

@@ -21,14 +21,15 @@ internal sealed partial class PackedInstance
             OutputEnd = ReadOutput().LastOrDefault()?.End ?? 0,
         };
 
-    public static PackedInstance Of(ProgramRecord program) =>
-        new()
-        {
-            Instance = program.Instance,
-            Template = StartOf(program.Origin.Template),
-            CreatedAt = MicrosecondsOf(program.Origin.CreatedAt),
-            PreviousDeletion = program.PreviousDeletion,
-        };
+    public static PackedInstance Of(ProgramRecord program)
+    {
+        PackedInstance packed = Of(program.Origin.Template, program.Origin.CreatedAt);
+        (packed.Instance, packed.PreviousDeletion) = (program.Instance, program.PreviousDeletion);
+        return packed;
+    }
+
+    public static PackedInstance Of(BlobHash template, DateTimeOffset createdAt) =>
+        new() { Template = StartOf(template), CreatedAt = MicrosecondsOf(createdAt) };
 
     /// <summary>Reads what <see cref="ToStored"/> has returned.</summary>
     /// <returns>Null if it is missing or damaged.</returns>

@@ -415,7 +415,7 @@ internal sealed class Redeliveries(SqlDatabase database)
                 WHERE tenant = {TenantTable.IdOf(scope.Tenant)} AND number = {scope.Run})
             """;
         return $"""
-            {EventQueries.Logged(scope.Tenant, query)} AND +e.number <= {scope.LastEvent}
+            {EventQueries.Logged(scope.Tenant, query)} AND +e.number <= {scope.LastEvent} AND NOT {EventLog.IsAsk}
                 {SqlText.If(scope.Run is not null, ofRun)}
             """;
     }

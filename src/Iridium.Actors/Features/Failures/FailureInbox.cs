@@ -107,14 +107,7 @@ internal sealed class FailureInbox(SqlDatabase database)
             """,
             ReadEntry
         );
-        List<(string Id, string Deployment)> existing = await transaction.QueryAsync(
-            $"SELECT id, deployment FROM iridium_failure WHERE tenant = {tenant} AND NOT is_deleted",
-            row => (row.Text("id"), row.Text("deployment"))
-        );
-        Dictionary<string, string> groups = existing.ToDictionary(group => group.Id, group => group.Deployment);
-        Entry[] admitted = [.. entries.Rows.Where(entry => entry.Deployment is not null).Select(Admit)];
-        foreach (IGrouping<string, Entry> same in admitted.GroupBy(entry => entry.Group))
-            Add(transaction, tenant, same.Key, [.. same]);
+        Entry[] admitted = await GroupAsync(transaction, tenant, () => entries.Rows);
         foreach (Entry entry in admitted.Where(entry => entry.Failure.Open is not null))
         {
             // Whoever has locked the run is closing it, and may be waiting for another one that this has locked.
@@ -127,6 +120,52 @@ internal sealed class FailureInbox(SqlDatabase database)
         long[] ids = [.. entries.Rows.Select(entry => entry.Id)];
         SqlText deletion = $"DELETE FROM iridium_occurrence WHERE tenant = {tenant} AND id IN {ids}";
         return await transaction.ChangePageAsync(deletion) || ids.Length == PageSize;
+    }
+
+    /// <summary>Adds the failures of asks to their groups at once. The transaction holds the tenant's lock.</summary>
+    public static async ValueTask AddAsksAsync(
+        SqlTransaction transaction,
+        long tenant,
+        IEnumerable<(ProgramId Program, FailureOccurrence Failure)> asks
+    )
+    {
+        var open = new OpenFailure(0, 0);
+        IEnumerable<Entry> entries = asks.Select(ask => new Entry(
+            Id: 0,
+            Instance: 0,
+            ask.Program.Name,
+            ask.Program.Deployment,
+            ask.Failure with
+            {
+                Open = open,
+            }
+        ));
+        foreach (var same in (await GroupAsync(transaction, tenant, () => entries)).GroupBy(entry => entry.Group))
+            transaction.Add(
+                $"""
+                UPDATE iridium_failure SET ask_version = {same.Max(entry => entry.Failure.Version)}
+                WHERE tenant = {tenant} AND id = {same.Key}
+                """
+            );
+    }
+
+    /// <param name="entries">Is called after the transaction's earlier queries have run.</param>
+    /// <returns>The entries as they were admitted.</returns>
+    private static async ValueTask<Entry[]> GroupAsync(
+        SqlTransaction transaction,
+        long tenant,
+        Func<IEnumerable<Entry>> entries
+    )
+    {
+        List<(string Id, string Deployment)> existing = await transaction.QueryAsync(
+            $"SELECT id, deployment FROM iridium_failure WHERE tenant = {tenant} AND NOT is_deleted",
+            row => (row.Text("id"), row.Text("deployment"))
+        );
+        Dictionary<string, string> groups = existing.ToDictionary(group => group.Id, group => group.Deployment);
+        Entry[] admitted = [.. entries().Where(entry => entry.Deployment is not null).Select(Admit)];
+        foreach (IGrouping<string, Entry> same in admitted.GroupBy(entry => entry.Group))
+            Add(transaction, tenant, same.Key, [.. same]);
+        return admitted;
 
         // No group ever makes room for another, so a flood of new kinds cannot hide an earlier failure.
         Entry Admit(Entry entry)

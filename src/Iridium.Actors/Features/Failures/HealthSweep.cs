@@ -35,8 +35,6 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
     /// <summary>A condition on a group <c>f</c>, which unlike its health does not wait for the next pass.</summary>
     public static readonly SqlText HasOpenFailure = $"(f.health <> 'closed' AND {HasRunIn($"f.id")})";
 
-    private static readonly SqlText StaysOpen = HasRunIn($"f.id, ''");
-
     /// <summary>The first event that waits for a program <c>p</c> whose top-level code has failed, or null.</summary>
     private static readonly SqlText StrandedEvent = $"""
         CASE WHEN p.status = 'failed' AND p.ended_at IS NOT NULL THEN (
@@ -104,6 +102,16 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
         );
     }
 
+    /// <summary>
+    /// A failed ask needs no repair, so it keeps its group open for an hour, or until the next version.
+    /// </summary>
+    private static SqlText StaysOpen(DateTimeOffset now) =>
+        $"""
+            ({HasRunIn($"f.id, ''")} OR (f.ask_version IS NOT NULL AND f.last_at > {now.AddHours(-1)}
+                AND NOT EXISTS (SELECT 1 FROM iridium_deployment d
+                WHERE d.tenant = f.tenant AND d.name = f.deployment AND d.version > f.ask_version)))
+            """;
+
     /// <summary>Returns the condition that a failed run, or the event that it remembers, keeps a group open.</summary>
     private static SqlText HasRunIn(SqlText groups) =>
         $"""
@@ -128,7 +136,7 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
     public SqlText Sweepable(DateTimeOffset now) =>
         $"""
             SELECT f.health AS kind, f.tenant, f.number FROM iridium_failure f {Db.Index("iridium_failure_last")}
-            WHERE f.health IN ('opened', 'announced') AND (f.health = 'opened' OR NOT {StaysOpen})
+            WHERE f.health IN ('opened', 'announced') AND (f.health = 'opened' OR NOT {StaysOpen(now)})
                 AND NOT {PauseTable.IsFrozen($"f.tenant")}
             UNION ALL SELECT 'ungrouped', id, NULL FROM ({FailureInbox.Tenants}) ungrouped
             UNION ALL SELECT 'full', t.id, NULL FROM iridium_tenant t
@@ -149,7 +157,7 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
         if (name is null)
             return false;
         (bool hasChanged, StoredEvent? published) = work.Number is { } group
-            ? await AdvanceAsync(transaction, tenant, group)
+            ? await AdvanceAsync(transaction, tenant, group, now)
             : await WarnAsync(transaction, tenant, now);
         if (published is not null)
             await PublishAsync(transaction, tenant, name, published, now);
@@ -193,7 +201,8 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
     private static async ValueTask<(bool, StoredEvent?)> AdvanceAsync(
         SqlTransaction transaction,
         long tenant,
-        long number
+        long number,
+        DateTimeOffset now
     )
     {
         SqlText isGroup = $"tenant = {tenant} AND number = {number}";
@@ -219,7 +228,8 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
             return (true, null);
         }
         // This is read last, so it sees each failure that was committed before the group's last one was closed.
-        if (await transaction.FindAsync<bool>($"SELECT TRUE FROM iridium_failure f WHERE {isGroup} AND {StaysOpen}"))
+        SqlText open = $"SELECT TRUE FROM iridium_failure f WHERE {isGroup} AND {StaysOpen(now)}";
+        if (await transaction.FindAsync<bool>(open))
             return (false, null);
         Set($"health = 'closed', open_event = NULL, depth = NULL");
         return (true, await StallSweep.FindRecoveryAsync(transaction, tenant, group.Deployment, (int)group.Depth));

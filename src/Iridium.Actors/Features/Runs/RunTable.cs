@@ -115,6 +115,27 @@ internal sealed class RunTable(SqlDatabase database)
             """;
     }
 
+    /// <summary>Returns the statement that adds the run of an ask, which has ended and needs no repair.</summary>
+    /// <param name="asked">An expression for the number of its event.</param>
+    /// <param name="packed">Its instance, which has run on <paramref name="version"/>; null if none is kept.</param>
+    public static SqlText InsertEnded(
+        long tenant,
+        SqlText asked,
+        EventRoute route,
+        ProgramRun run,
+        int version,
+        byte[]? packed
+    ) =>
+        $"""
+            INSERT INTO iridium_run (tenant, deployment, program, key, status, event, handler, started_at, ended_at,
+                output_end, cause, outcome, traceback, packed_version, packed_instance)
+            VALUES ({tenant}, {route.Deployment}, {route.Target}, {run.Key},
+                {(run.IsObserved ? Raised : StoredName.Of(run.Status))}, {asked}, {route.Function}, {run.StartedAt},
+                {run.EndedAt}, {run.OutputEnd}, {run.Cause.ToByteArray()}, {run.Outcome:encoded},
+                {run.Traceback:encoded}, {version}, {packed})
+            ON CONFLICT (tenant, program, key, retry) DO NOTHING
+            """;
+
     /// <summary>Ends runs whose rows the transaction has taken from the inbox.</summary>
     public static void EndQueued(SqlTransaction transaction, long tenant, long[] runs, RunStatus status, string reason)
     {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Iridium.Actors.Features.Hooks;
 using Iridium.Actors.Features.Runs;
 using static Iridium.Dashboard.Pages.Parts;
 
@@ -56,7 +57,7 @@ internal sealed record AutomationView(
         Html facts = $"""
             {Fact("Runs", Triggers(automation.Triggers))}{Fact("Last run", lastRun)}
             {Fact("Next run", NextRun(automation))}
-            {Waiting(name)}
+            {Waiting(name)}{await AsksAsync(automation)}
             """;
         bool hasSettings = isListed && !automation.Settings.IsEmpty;
         Html settings = When(hasSettings, $"""<div class="chips">{SettingsForm.Summary(automation.Settings)}</div>""");
@@ -102,6 +103,7 @@ internal sealed record AutomationView(
             { EventType: EventNames.Stalled } => $"When an automation is stuck",
             { EventType: EventNames.Recovered } => $"When an automation works again",
             { EventType: EventNames.NearlyFull } => $"When your storage is nearly full",
+            { EventType: { } type } when EventNames.IsAsk(type) => $"Answers {RunView.TypeOf(type)}",
             { EventType: { } type } => $"On {RunView.TypeOf(type)}",
             { Every: { } interval } => $"Every {Duration(interval)}",
             _ => $"{DescribeCron(trigger.Cron!)} {Muted(trigger.TimeZone)}",
@@ -140,6 +142,7 @@ internal sealed record AutomationView(
             ),
             { NextOccurrence: { } next } => $"{Period.Clock(next)} ({Time(next)})",
             { Triggers.IsEmpty: true } => Muted("At the next call"),
+            _ when automation.Triggers.All(one => EventNames.IsAsk(one.EventType ?? "")) => Muted("When it is asked"),
             _ => Muted("At the next event"),
         };
 
@@ -159,6 +162,19 @@ internal sealed record AutomationView(
 
     private bool IsPartial(RunStatus status) =>
         Open.Where(one => one.Status == status).Sum(one => one.Count) >= RunTable.MaxCounted;
+
+    private async Task<Html> AsksAsync(Deployment automation)
+    {
+        if (!automation.Triggers.Any(trigger => trigger.EventType is { } type && EventNames.IsAsk(type)))
+            return None;
+        (long answered, long failed) = await Visit.Client.Context.UseStoreAsync(
+            store => new AskTable(store).CountAsync(Visit.Client.Tenant, automation.Name),
+            Visit.Cancellation
+        );
+        string link = Visit.Link("activity", ("automation", automation.Name), ("status", RunStatus.Failed));
+        Html failures = failed == 0 ? $"none failed" : Anchor(link, $"{failed:N0} failed");
+        return Fact("Recent asks", (Html)$"{answered:N0} answered, {failures} {Muted("in the logged sample")}");
+    }
 
     private Html Waiting(string name) => Each([RunStatus.Waiting, RunStatus.Queued], status =>
         {

@@ -72,7 +72,8 @@ internal static class AutomationsPage
     private static Html FirstScripts(Visit visit)
     {
         Html rows = Each(visit.Client.ListEventTypes(), declared => $"""
-                <li><a href="{visit.Link("editor", ("event", declared.Type))}"><code>{declared.Type}</code>
+                <li><a href="{visit.Link("editor", ("event", declared.Type))}">{RunView.TypeOf(declared.Type)}
+                  {When(EventNames.IsAsk(declared.Type), Badge("Hook", ""))}
                   <span class="grow muted clip">{declared.Description}</span>
                     <span class="go">Start a script</span></a></li>
                 """);
@@ -80,7 +81,7 @@ internal static class AutomationsPage
             !rows.IsEmpty,
             $"""
             <div class="heading"><h2>Write your own</h2>
-              <p class="muted">Start with a few lines of Python that run when one of these events happens.</p></div>
+              <p class="muted">Start with a few lines of Python that react to an event, or answer a hook.</p></div>
             <ul class="card list" id="first-scripts">{rows}</ul>
             """
         );

@@ -12,7 +12,7 @@ internal static class RedeliveryActions
 
     public static Html RenderCard(Visit visit, Deployment automation)
     {
-        bool hasEvents = automation.Triggers.Any(trigger => trigger.EventType is not null);
+        bool hasEvents = automation.Triggers.Any(trigger => trigger.EventType is { } type && !EventNames.IsAsk(type));
         if (!CanRedeliver(visit, automation) || !hasEvents)
             return None;
         Html form = $"""

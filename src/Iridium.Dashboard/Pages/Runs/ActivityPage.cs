@@ -430,6 +430,13 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
         // A schedule's event is for one handler, and a report of health is not for the automation that it is about.
         if (EventNames.IsSystem(logged.Type))
             yield break;
+        // An ask is over with its answer, so no automation can catch up on it.
+        if (EventNames.IsAsk(logged.Type))
+        {
+            if (!runs.Any())
+                yield return ("No automation was asked.", null);
+            yield break;
+        }
         Deployment[] subscribers =
         [
             .. automations.Where(one =>

@@ -64,11 +64,14 @@ internal static class RunView
             EventNames.Stalled => $"{about} is stuck",
             EventNames.Recovered => $"{about} works again",
             EventNames.NearlyFull => $"Storage nearly full",
+            _ when EventNames.IsAsk(type) => $"Asked {TypeOf(type)} {about}",
             _ => $"{TypeOf(type)} {about}",
         };
     }
 
-    public static Html TypeOf(string type) => $"<code>{Invisible.Escape(type)}</code>";
+    /// <summary>Shows the type of an event, or the name of an ask's hook.</summary>
+    public static Html TypeOf(string type) =>
+        $"<code>{Invisible.Escape(EventNames.IsAsk(type) ? type[EventNames.HookPrefix.Length..] : type)}</code>";
 
     public static Html DebugButton(Visit visit, ListedRun run)
     {
@@ -272,7 +275,8 @@ internal static class RunView
             string discard = visit.Link("discard", ("id", run.Run.Cause.EventId), ("program", run.Program));
             return Button(discard, "Cancel", $"Keep “{title}” from handling this event?", "small");
         }
-        if (run.Run.Status != RunStatus.Failed)
+        // The application has gone on without the answer of a failed ask, so there is nothing to repair.
+        if (run.Run.Status != RunStatus.Failed || EventNames.IsAsk(run.Run.Cause.EventType))
             return debug;
         string question = EventNames.IsOwnName(run.Program)
             ? "Give up on this run? It will not be completed."

@@ -125,6 +125,7 @@ internal static class EventCommands
                 [about, ofType, id, since, waiting, deployment, program, discard, erase],
                 ListAsync
             ),
+            AskCommand.Create(),
             RunCommands.CreateList(),
             RunCommands.CreateRedeliver(),
         ];

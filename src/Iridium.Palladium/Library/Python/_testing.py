@@ -94,6 +94,12 @@ def set_state(deployment, state):
     ask("iridium.testing." + state, deployment)
 
 
+def ask(hook, request):
+    """iridium.testing.ask."""
+    import _host
+    return _host.ask("iridium.testing.ask", hook, request, None)
+
+
 def set_settings(deployment, values):
     """iridium.testing.set_settings."""
     from _host import ask, imported

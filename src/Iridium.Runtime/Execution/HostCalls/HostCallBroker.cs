@@ -108,6 +108,11 @@ internal sealed class HostCallBroker(
     /// <returns>False if a replay must first apply more records.</returns>
     public bool TryStart(RuntimeMachine machine, HostCallRequest request)
     {
+        if (context.IsAsk && EventGate.RefuseInHook(request, hasOperations: Operations.Count > 0) is { } refusal)
+        {
+            machine.Calls!.CompleteHostCall(refusal);
+            return true;
+        }
         bool seesRecords =
             request
             is HostCallRequest.Sleep

@@ -43,6 +43,8 @@ internal sealed partial class Template
 
     public long HandlersHash => EventRoute.HashOf(ParsedHandlers);
 
+    public bool HasHooks => Array.Exists(ParsedHandlers, handler => handler.IsHook);
+
     public bool HasSubjectHandlers => Array.Exists(ParsedHandlers, handler => handler.Kind != HandlerKind.Own);
 
     public static string HashOf(ReadOnlySpan<byte> blob) => Convert.ToHexStringLower(Hashes.Instance.Sha256(blob));

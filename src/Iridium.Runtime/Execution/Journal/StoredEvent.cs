@@ -119,10 +119,9 @@ internal sealed partial class StoredEvent
                 string identity = $"{Source}\n{Id}\n{salt}\n{deployment}\n{handler.Function}";
                 byte[] hash = Hashes.Instance.Sha256(Encoding.UTF8.GetBytes(identity));
                 string key = Convert.ToHexStringLower(hash, 0, 16);
+                string prefix = handler.IsHook ? EventNames.AskKeyPrefix : EventNames.OwnKeyPrefix;
                 string target =
-                    handler.Kind == HandlerKind.Own
-                        ? $"{deployment}/{EventNames.OwnKeyPrefix}{key[..20]}"
-                        : InstanceIn(deployment);
+                    handler.Kind == HandlerKind.Own ? $"{deployment}/{prefix}{key[..20]}" : InstanceIn(deployment);
                 bool isSerial = handler.Kind is HandlerKind.Own or HandlerKind.Serial;
                 return new EventRoute(target, handler.Function, isSerial, key);
             });

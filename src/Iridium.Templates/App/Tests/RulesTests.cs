@@ -51,6 +51,17 @@ public sealed class RulesTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_item_that_is_sold_out_is_refused()
+    {
+        await Acme.InstallRecipeAsync("stock");
+
+        HttpResponseMessage refused = await _http.PostAsync("/shops/acme/buyers/ada/orders/cake", null);
+
+        Assert.Equal("\"We have no more cake.\"", await refused.Content.ReadAsStringAsync());
+        await OrderAsync("ada", "tea");
+    }
+
+    [Fact]
     public async Task The_owner_is_told_when_an_automation_fails()
     {
         await OrderAsync("ada", item: new string('x', 200)); // The question about it will be too long.

@@ -1,3 +1,6 @@
 class TicketCreated:
     customer: str
     title: str
+
+class Refusal(dict):
+    reason: str

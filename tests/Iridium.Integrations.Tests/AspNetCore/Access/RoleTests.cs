@@ -12,7 +12,7 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
     [InlineData(
         IridiumRoles.Call,
         "call callSingleton send sendSingleton getResult cancel writeInput writeInputSingleton "
-            + "describeDeployment getDeploymentOpenApi getOpenApi publishEvent "
+            + "describeDeployment getDeploymentOpenApi getOpenApi publishEvent askHook "
             + "createLink startProgram startProgramSingleton"
     )]
     [InlineData(

@@ -49,9 +49,9 @@ internal sealed class SimulatedWorker(Worker worker, SimulatedProcess process, T
     private Answer AnswerTo(RequestServer.Work work)
     {
         if (work.Message.Request is not Compile { Source.Main.Text: var source })
-            return _server.AnswerTo(work);
+            return _server.AnswerTo(work)!;
         if (!Compilations.ContainsKey(source))
-            Compilations.Add(source, _server.AnswerTo(work).Response);
+            Compilations.Add(source, _server.AnswerTo(work)!.Response);
         return new Answer(work.Message.Id, Compilations[source]);
     }
 }

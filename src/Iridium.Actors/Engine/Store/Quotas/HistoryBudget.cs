@@ -6,7 +6,8 @@ namespace Iridium.Actors.Engine.Store;
 
 /// <summary>Removes the oldest history of a tenant that has more than its budget.</summary>
 /// <remarks>
-/// Journals and output go first, because only a run's row says what has become of its work. The log of events and runs
+/// The asks of hooks go first, down to a quarter of the budget.
+/// Journals and output follow, because only a run's row says what has become of its work. The log of events and runs
 /// is cut beyond three quarters of the budget, so that the latest runs can still be debugged.
 /// A cutoff is found from the newest end, so two nodes that do this at once remove no more than one would.
 /// </remarks>
@@ -19,6 +20,7 @@ internal sealed class HistoryBudget(SqlDatabase database, StorageScan scan)
 
     public async Task EnforceAsync(long budget)
     {
+        await new EventLog(database).PruneAsksAsync(scan.Tenant, budget / 4).ConfigureAwait(false);
         // Without this margin, every further row would cost another scan.
         long margin = budget / 8;
         List<Portion> minutes = await SumAsync(scan.ReadAsync(TimeSpan.FromMinutes(1))).ConfigureAwait(false);

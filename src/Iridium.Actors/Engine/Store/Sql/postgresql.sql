@@ -589,6 +589,7 @@ CREATE TABLE iridium_failure (
     last_at TIMESTAMPTZ NOT NULL,
     health TEXT NOT NULL DEFAULT 'closed' CHECK (health IN ('closed', 'opened', 'announced')), -- See HealthSweep.
     open_event BIGINT,                      -- An event that waits because top-level code has failed.
+    ask_version BIGINT,                     -- The version on which an ask has last failed in this way.
     depth BIGINT,                           -- That of the failure which has opened it.
     program TEXT COLLATE "C" NOT NULL,      -- That of the last failure, as is the message.
     type BYTEA NOT NULL,

@@ -552,6 +552,7 @@ CREATE TABLE iridium_failure (
     last_at TIMESTAMP NOT NULL,
     health TEXT NOT NULL DEFAULT 'closed' CHECK (health IN ('closed', 'opened', 'announced')), -- See HealthSweep.
     open_event INTEGER,                     -- An event that waits because top-level code has failed.
+    ask_version INTEGER,                    -- The version on which an ask has last failed in this way.
     depth INTEGER,                          -- That of the failure which has opened it.
     program TEXT NOT NULL,                  -- That of the last failure, as is the message.
     type BLOB NOT NULL,

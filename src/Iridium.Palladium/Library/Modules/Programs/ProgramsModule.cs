@@ -119,6 +119,13 @@ internal static class ProgramsModule
             settings.
             """
 
+        def hook(name: str, /) -> Callable[[_Handler], _Handler]:
+            """Makes a top-level function of the main module answer a question that the application asks in a request.
+
+            The function gets the request, and returns its answer, or `None` for no opinion. It can compute, print, and
+            call host functions that only read. It cannot wait or have effects, and its changes end with the ask.
+            """
+
         def setting(default: _Data, description: str = "") -> _Data:
             """Declares a value that is chosen for each deployment: `DAYS: int = setting(7, "Days until the reminder")`.
 
@@ -293,6 +300,7 @@ internal static class ProgramsModule
                     "type=None, /, *, per=None, serial=False, cron=None, tz='UTC', every=None, overlap='skip'",
                     (ref call) => Module!.Members.Members["_handler"]
                 },
+                { "hook", "name, /", (ref call) => Module!.Members.Members["_handler"] },
                 // The compiler replaces each call that it can read.
                 {
                     "setting",

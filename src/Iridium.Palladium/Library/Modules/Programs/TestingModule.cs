@@ -19,6 +19,12 @@ internal static class TestingModule
             Call it from a plain `def` test.
             """
 
+        def ask(hook: str, request: Any = None, /) -> Any:
+            """Asks the function that an imported module has for a hook, as a node would, and returns its answer.
+
+            An exception of the function is raised here.
+            """
+
         def deliver(webhook: str, /, body: bytes | str | None = None, *, json: Any = None, form: Any = None,
                     headers: dict[str, str] | None = None, query: Any = None, method: str = "POST") -> str:
             """Gives a test's handlers the event of a delivery that has been verified, and returns its id."""
@@ -64,6 +70,7 @@ internal static class TestingModule
             new MemberTable
             {
                 { "advance", "seconds, /", Advance },
+                { "ask", "hook, request=None, /", Ask },
                 { "failures", "*, dismiss=False", Failures },
                 { "set_state", "deployment, state, /", SetState },
                 { "set_settings", "deployment, /, **values", SetSettings },
@@ -95,6 +102,8 @@ internal static class TestingModule
         DriverOf(call.Machine) is not null
             ? call.Defer("in_webhooks", "deliver", call.String(0), call[1], call[2], call[3], call[4], call[5], call[6])
             : call.Raise(ErrorKind.RuntimeError, "deliver() can be called only by a test that `iridium test` runs");
+
+    private static Value Ask(ref NativeCall call) => CallDriver(ref call, "ask", call.String(0), call[1]);
 
     private static Value Click(ref NativeCall call) => CallDriver(ref call, "click", call.String(0), call[1]);
 
