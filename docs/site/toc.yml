@@ -27,6 +27,8 @@ items:
     href: ../embed/host-functions.md
   - name: Publish events
     href: ../embed/events.md
+  - name: Ask a hook
+    href: ../embed/hooks.md
   - name: Publish from EF Core
     href: ../embed/outbox.md
   - name: Offer recipes

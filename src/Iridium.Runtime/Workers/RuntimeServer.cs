@@ -10,7 +10,7 @@ namespace Iridium.Runtime.Workers;
 /// </summary>
 /// <remarks>
 /// Steps that only continue a computation have threads of their own. A short call therefore never waits for them, and a
-/// worker can let them yield to the calls of other workers.
+/// worker can let them yield to the calls of other workers. So have the asks of hooks, which never wait for a step.
 /// </remarks>
 internal sealed class RuntimeServer : IDisposable
 {
@@ -18,6 +18,7 @@ internal sealed class RuntimeServer : IDisposable
     private readonly CancellationTokenSource _disposed = new();
     private readonly WorkQueue<RequestServer.Work> _requests;
     private readonly WorkQueue<RequestServer.Work> _computations;
+    private readonly WorkQueue<RequestServer.Work> _asks;
     private readonly RequestServer _server;
     private readonly JitDemand _demand;
 
@@ -31,6 +32,8 @@ internal sealed class RuntimeServer : IDisposable
         _server = new RequestServer(new ImageCache(), _demand);
         _requests = new WorkQueue<RequestServer.Work>(AnswerTo, Queue, answer, _disposed.Token);
         _computations = new WorkQueue<RequestServer.Work>(AnswerTo, Queue, answer, _disposed.Token);
+        _asks = new WorkQueue<RequestServer.Work>(AnswerTo, Queue, answer, _disposed.Token);
+        _asks.Start("iridium-ask", threads);
         _requests.Start("iridium-vm", threads + 1);
         _computations.Start("iridium-compute", threads, lowerPriority);
         if (usesJit)
@@ -50,12 +53,13 @@ internal sealed class RuntimeServer : IDisposable
         _server.Clear();
     }
 
-    /// <remarks>A tenant's asks are a party of their own, so they pass the steps of its programs.</remarks>
     private void Queue(RequestServer.Work work)
     {
-        (_, string tenant, WorkerRequest request) = work.Message;
-        bool isComputation = request is Step { IsContinuation: true } || work.Ask is { IsComputation: true };
-        (isComputation ? _computations : _requests).Add(work.Ask is null ? tenant : $"{tenant} asks", work);
+        WorkQueue<RequestServer.Work> queue =
+            work is { Message.Request: Step { IsContinuation: true } } or { Ask.IsComputation: true } ? _computations
+            : work.Ask is null ? _requests
+            : _asks;
+        queue.Add(work.Message.Tenant, work);
     }
 
     private Answer? AnswerTo(RequestServer.Work work)

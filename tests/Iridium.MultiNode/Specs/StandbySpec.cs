@@ -43,6 +43,23 @@ public sealed class StandbySpec : MultiNodeSpec
     }
 
     [Fact]
+    public async Task A_standby_answers_asks_itself_and_logs_those_that_follow_an_erasure()
+    {
+        TestNode first = await StartReplicaAsync(),
+            second = await StartReplicaAsync();
+        Assert.Empty((await AskAsync()).Answers);
+
+        await first.DeployAsync("rule", "import iridium\n@iridium.hook('check')\ndef check(request): return 7");
+        await first.Client.EraseSubjectAsync("ada");
+
+        await TestNode.Until(async () => await AskAsync() is { Answers: [{ Value: 7 }] });
+        await TestNode.Until(async () => (await AskAsync()).Answers.Count == 1 && Store.Count("iridium_run") > 0);
+        Assert.Equal(0, Store.Count("iridium_program"));
+
+        Task<HookResult<int>> AskAsync() => second.Client.AskAsync<int>("check", 1, "ada", TimeSpan.FromSeconds(30));
+    }
+
+    [Fact]
     public async Task Calls_and_events_keep_their_order_and_run_once_when_the_running_replica_crashes()
     {
         TestNode first = await StartReplicaAsync(),

@@ -35,6 +35,9 @@ internal sealed class HookCatalog(
     ILogger logger
 )
 {
+    /// <summary>With the node's tick and a read of the tenant, a change then applies within a second.</summary>
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(350);
+
     /// <summary>
     /// The catalog drops code after minutes, and a rule that is rarely asked must outlast an outage too.
     /// </summary>
@@ -48,11 +51,15 @@ internal sealed class HookCatalog(
     };
 
     private Task _refreshing = Task.CompletedTask;
+    private Task _polling = Task.CompletedTask;
+    private long _polledAt;
+    private volatile bool _isUsed;
 
     /// <summary>Returns a table that has every change of which this node knows.</summary>
     /// <exception cref="StoreUnavailableException">It must be read, and cannot be.</exception>
     public async ValueTask<HookTable> GetAsync(Tenant tenant, CancellationToken cancellationToken)
     {
+        _isUsed = true;
         if (FindCurrent(tenant) is { } known)
             return known;
         // The read outlives the ask that has begun it. Otherwise a store that is slower than the deadline would fail
@@ -101,7 +108,11 @@ internal sealed class HookCatalog(
     /// <summary>Prepares the tenants with hooks whose deployments have changed, in the background.</summary>
     public void RefreshChanged()
     {
-        if (!_refreshing.IsCompleted || workers.Kept.IsEmpty || session.ReachableStore is null)
+        if (!_isUsed || session.ReachableStore is not { } store)
+            return;
+        if (!session.HasLease && _polling.IsCompleted && time.GetElapsedTime(_polledAt) >= PollInterval)
+            (_polledAt, _polling) = (time.GetTimestamp(), Task.Run(() => PollAsync(store)));
+        if (!_refreshing.IsCompleted)
             return;
         string[] changed = [.. workers.Kept.Keys.Where(name => FindCurrent(tenants[name]) is null)];
         _refreshing = Task.WhenAll(changed.Select(name => Task.Run(() => PrepareAsync(name))));
@@ -137,6 +148,20 @@ internal sealed class HookCatalog(
                         AND {"\n"} || d.handlers LIKE {"%\n" + EventNames.HookPrefix + "%"})) hooked
             ORDER BY active_at DESC NULLS LAST LIMIT {Math.Min(workers.Options.MaxWorkers, TransactionSize.PageRows)}
             """;
+
+    /// <summary>Nobody announces changes and erasures to a standby, and it would not look for seconds.</summary>
+    private async Task PollAsync(ProgramStore store)
+    {
+        try
+        {
+            await session.PeekAsync().ConfigureAwait(false);
+            await DeletionLog.ReadLatestAsync(store.Database).ConfigureAwait(false);
+        }
+        catch (IridiumException)
+        {
+            // During an outage, the last known functions apply.
+        }
+    }
 
     private HookTable? FindCurrent(Tenant tenant) =>
         tenant.Hooks.Table is { } table && table.View == tenants.FindView(tenant.Name)?.Key ? table : null;

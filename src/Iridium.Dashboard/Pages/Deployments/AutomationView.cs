@@ -172,8 +172,8 @@ internal sealed record AutomationView(
             Visit.Cancellation
         );
         string link = Visit.Link("activity", ("automation", automation.Name), ("status", RunStatus.Failed));
-        Html failures = failed == 0 ? $"none failed" : Anchor(link, $"{failed:N0} failed");
-        return Fact("Recent asks", (Html)$"{answered:N0} answered, {failures} {Muted("in the logged sample")}");
+        Html failures = When(failed > 0, Fact("Failed", Anchor(link, $"{failed:N0} logged")));
+        return $"{Fact("Answered", $"{answered:N0} logged")}{failures}";
     }
 
     private Html Waiting(string name) => Each([RunStatus.Waiting, RunStatus.Queued], status =>
