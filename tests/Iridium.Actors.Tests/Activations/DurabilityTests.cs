@@ -36,7 +36,12 @@ public sealed class DurabilityTests : IDisposable
         );
 
         Assert.InRange(node.Services.Memory.Programs, 0, 3);
-        Assert.Equal(120, (await node.Tenants.GetAsync(ProgramId.DefaultTenant))!.Usage.Calls);
+        // A reading lacks the calls of a passivation whose commit is in flight. It never has one twice.
+        long calls = 0;
+        await TestNode.Until(async () =>
+            (calls = (await node.Tenants.GetAsync(ProgramId.DefaultTenant))!.Usage.Calls) >= 120
+        );
+        Assert.Equal(120, calls);
     }
 
     [Theory, InlineData(true), InlineData(false)]

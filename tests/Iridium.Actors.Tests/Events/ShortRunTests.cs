@@ -190,7 +190,8 @@ public sealed class ShortRunTests : EventTest
         await Client.EraseSubjectAsync("s");
 
         Assert.Equal((0, 0), (Database.Count("iridium_run"), Database.Count("iridium_journal")));
-        Assert.Equal(1, Database.Count("iridium_deletion"));
+        // One is of its instance, and one keeps the subject's earlier asks out of the log.
+        Assert.Equal(2, Database.Count("iridium_deletion"));
     }
 
     [Theory]

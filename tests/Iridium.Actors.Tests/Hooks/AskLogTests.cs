@@ -97,9 +97,10 @@ public sealed class AskLogTests : HookTest
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_deployment_fails_with_an_ask_and_recovers_with_its_next_version_or_after_an_hour(bool deploys)
+    [InlineData("deploy")]
+    [InlineData("disable")]
+    [InlineData("wait")]
+    public async Task A_deployment_fails_with_an_ask_and_recovers_without_a_repair(string action)
     {
         await DeployAsync(Rule("return False"));
         await AskAsync();
@@ -109,8 +110,10 @@ public sealed class AskLogTests : HookTest
         await SweepAsync();
         Assert.Empty(await EventsAsync(HealthEvent.Recovered));
 
-        if (deploys)
+        if (action == "deploy")
             await DeployAsync(Notice);
+        else if (action == "disable")
+            await Client.GetDeploymentHandle("rule").SetStateAsync(DeploymentState.Disabled);
         else
             Clock.Advance(TimeSpan.FromMinutes(2));
 
@@ -213,13 +216,21 @@ public sealed class AskLogTests : HookTest
         await DeployAsync(Rule("return False"));
         await AskAsync();
         await RunsAsync(1);
+        IridiumClient copy = Client.ForTenant("copy");
+        await copy.AskAsync<Refusal>(Hook, new Booking("early", 1));
+        await Until(async () => await EventsAsync() is [_] && await copy.ListEventsAsync().AnyAsync());
         using var archive = new MemoryStream();
 
-        await Client.ExportAsync(archive);
+        await Client.ExportAsync(archive, new ExportOptions { Move = true });
         archive.Position = 0;
-        await Client.ForTenant("copy").ImportAsync(archive);
+        await copy.ImportAsync(archive);
 
-        Assert.Empty(await Client.ForTenant("copy").ListRunsAsync().ToArrayAsync());
+        Assert.Empty(await copy.ListRunsAsync().ToArrayAsync());
+        Assert.Contains(
+            "suspended",
+            Assert.Single((await copy.AskAsync<Refusal>(Hook, new Booking("ada", 1))).Failures).Reason
+        );
+        Assert.Null(Assert.Single((await Client.AskAsync<Refusal>("other", null, timeout: Ample)).Failures).Deployment);
     }
 
     [Fact]

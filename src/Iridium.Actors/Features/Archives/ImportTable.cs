@@ -1,6 +1,7 @@
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Deployments;
+using Iridium.Actors.Features.Events;
 using Iridium.Actors.Features.Pauses;
 
 namespace Iridium.Actors.Features.Archives;
@@ -175,7 +176,10 @@ internal sealed class ImportTable(SqlDatabase database)
     {
         foreach (string kind in (string[])["deployment", "program", "event"])
         {
-            SqlText any = $"SELECT 1 FROM {SqlText.Raw($"iridium_{kind}")} WHERE tenant = {tenantId} LIMIT 1";
+            // A request that has come before its tenant's archive leaves only a logged ask.
+            SqlText isData = SqlText.If(kind == "event", $"AND NOT {EventLog.IsAsk}");
+            SqlText table = SqlText.Raw($"iridium_{kind}");
+            SqlText any = $"SELECT 1 FROM {table} e WHERE tenant = {tenantId} {isData} LIMIT 1";
             if (await transaction.FindAsync<bool>(any))
                 return kind;
         }

@@ -56,13 +56,18 @@ internal sealed record BacktestLog(string[] Subjects, ILookup<string, EventOutli
         }
         bool isCut = IsFull();
         List<EventOutline> asks = [];
-        if (handlers.Any(handler => handler.IsHook))
-            asks = await latestAsks
-                .Take(MaxExamined / 5)
-                .Where(ask => handlers.Any(handler => ask.Header.IsFor(deployment, handler)))
-                .Take(MaxAsks)
-                .ToListAsync()
-                .ConfigureAwait(false);
+        bool lacksAsks = false;
+        if (!handlers.Any(handler => handler.IsHook))
+            latestAsks = AsyncEnumerable.Empty<EventOutline>();
+        await foreach ((int index, EventOutline ask) in latestAsks.Index().ConfigureAwait(false))
+        {
+            lacksAsks =
+                asks.Count == MaxAsks || index == MaxExamined || (index >= MaxAsks && clock() - now > TimeLimit);
+            if (lacksAsks)
+                break;
+            if (handlers.Any(handler => ask.Header.IsFor(deployment, handler)))
+                asks.Add(ask);
+        }
         events = [.. events.Concat(asks).OrderByDescending(logged => (logged.PublishedAt, logged.Number))];
         DateTimeOffset? start = null;
         if (handlers.Any(handler => handler.Times is not null))
@@ -75,7 +80,7 @@ internal sealed record BacktestLog(string[] Subjects, ILookup<string, EventOutli
         {
             SchedulesStart = start,
             IsCut = isCut,
-            IsSample = asks.Count == MaxAsks || asks.Exists(ask => ask.Header.Source == EventNames.SampledAskSource),
+            IsSample = lacksAsks || asks.Exists(ask => ask.Header.Source == EventNames.SampledAskSource),
         };
 
         bool IsFull() =>

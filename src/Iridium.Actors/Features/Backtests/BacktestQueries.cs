@@ -18,17 +18,21 @@ internal sealed class BacktestQueries(SqlDatabase database, string tenant)
 
     /// <summary>Lists the log, the latest event first.</summary>
     public IAsyncEnumerable<EventOutline> ReadBackwardAsync(EventQuery query, CancellationToken cancellationToken) =>
-        Paging.ReadAllAsync<EventOutline>(Page, last => ListAsync(query, SqlText.Empty, last), cancellationToken);
+        Paging.ReadAllAsync<EventOutline>(
+            Page,
+            last => ListAsync(EventQueries.Logged(tenant, query), last),
+            cancellationToken
+        );
 
     /// <summary>Lists either the asks that have their data or all other events, the latest first.</summary>
     public IAsyncEnumerable<EventOutline> ReadBackwardAsync(bool asks, CancellationToken cancellationToken)
     {
-        SqlText filter = SqlText.If(
+        SqlText events = SqlText.If(
             asks,
-            $"AND {EventLog.IsAsk} AND e.source <> {EventNames.EmptyAskSource}",
-            $"AND NOT {EventLog.IsAsk}"
+            $"{EventLog.AsksOf(TenantTable.IdOf(tenant))} AND e.source <> {EventNames.EmptyAskSource}",
+            $"{EventQueries.Logged(tenant, new())} AND NOT {EventLog.IsAsk}"
         );
-        return Paging.ReadAllAsync<EventOutline>(Page, last => ListAsync(new(), filter, last), cancellationToken);
+        return Paging.ReadAllAsync<EventOutline>(Page, last => ListAsync(events, last), cancellationToken);
     }
 
     /// <summary>Reads whole events by their numbers. Those that have been removed meanwhile are missing.</summary>
@@ -103,14 +107,14 @@ internal sealed class BacktestQueries(SqlDatabase database, string tenant)
             row => RunOf(row, CatalogTable.Read(row, tenant))
         );
 
-    private Task<IReadOnlyList<EventOutline>> ListAsync(EventQuery query, SqlText filter, EventOutline? last)
+    private Task<IReadOnlyList<EventOutline>> ListAsync(SqlText events, EventOutline? last)
     {
         SqlText precedes = $"AND (e.published_at, e.number) < ({last?.PublishedAt}, {last?.Number})";
         return database.QueryAsync(
             tenant,
             $"""
             SELECT e.number, e.published_at, {EventLog.HeaderColumns}, length(e.data) AS bytes
-            {EventQueries.Logged(tenant, query)} {filter} {SqlText.If(last is not null, precedes)}
+            {events} {SqlText.If(last is not null, precedes)}
             ORDER BY e.published_at DESC, e.number DESC LIMIT {Page}
             """,
             row => new EventOutline(

@@ -1,6 +1,7 @@
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Events;
+using Iridium.Actors.Features.Hooks;
 using Iridium.Actors.Features.Pauses;
 
 namespace Iridium.Actors.Features.Deployments;
@@ -112,7 +113,7 @@ internal sealed class VersionPruning(SqlDatabase database, DateTimeOffset now, T
         var found = await transaction.QueryAsync<Usage>(
             $"""
             SELECT unused_since, awaited_at,
-                CASE WHEN EXISTS (SELECT 1 {Origins}) THEN 1 ELSE 0 END AS was_used,
+                CASE WHEN EXISTS (SELECT 1 {Origins}) OR {HookCatalog.HasHooks} THEN 1 ELSE 0 END AS was_used,
                 CASE WHEN {PauseTable.OfVersion} IS NOT NULL OR {HasPrograms}
                         OR EXISTS (SELECT 1 {Origins} AND o.id IN (SELECT s.short_origin {ShortRunTable.All}))
                     THEN 1 ELSE 0 END AS is_in_use

@@ -321,12 +321,15 @@ internal sealed class EventLog(SqlDatabase database)
         SqlText deletion = $"DELETE FROM iridium_run WHERE {calls} AND started_at < {before}";
         while (await database.DeleteAsync(NodeTask.Housekeeping, deletion).ConfigureAwait(false) > 0)
             continue;
-        await RemoveAsync(tenant, before, SqlText.Empty).ConfigureAwait(false);
+        SqlText logged =
+            $"FROM iridium_event e {Db.Index("iridium_event_log")} WHERE e.tenant = {tenant} AND e.data IS NOT NULL";
+        await RemoveAsync(tenant, before, logged).ConfigureAwait(false);
     }
 
     /// <summary>Removes a tenant's oldest asks, as far as they take more than some bytes with their runs.</summary>
     public async Task PruneAsksAsync(long tenant, long maxBytes)
     {
+        SqlText asks = AsksOf($"{tenant}");
         SqlText ofRun = $"{2 * RowBytes:literal} + COALESCE(length(r.packed_instance), 0)";
         await foreach (
             Measured ask in Paging.ReadAllAsync<Measured>(RemovalPage, ReadBefore, default).ConfigureAwait(false)
@@ -335,7 +338,7 @@ internal sealed class EventLog(SqlDatabase database)
             maxBytes -= ask.Bytes;
             if (maxBytes >= 0)
                 continue;
-            await RemoveAsync(tenant, ask.PublishedAt.AddTicks(TimeSpan.TicksPerMicrosecond), $"AND {IsAsk}")
+            await RemoveAsync(tenant, ask.PublishedAt.AddTicks(TimeSpan.TicksPerMicrosecond), asks)
                 .ConfigureAwait(false);
             return;
         }
@@ -348,8 +351,7 @@ internal sealed class EventLog(SqlDatabase database)
                     SELECT CAST(COALESCE(SUM({ofRun}), 0) AS BIGINT)
                     FROM iridium_run r {Db.Index("iridium_run_event")}
                     WHERE r.tenant = e.tenant AND r.event = e.number) AS bytes
-                FROM iridium_event e {Db.Index("iridium_event_log")}
-                WHERE e.tenant = {tenant} AND e.data IS NOT NULL AND {IsAsk}
+                {asks}
                     {SqlText.If(
                     last is not null,
                     $"AND (published_at, number) < ({last?.PublishedAt}, {last?.Number})"
@@ -359,7 +361,7 @@ internal sealed class EventLog(SqlDatabase database)
             );
     }
 
-    private async Task RemoveAsync(long tenant, DateTimeOffset before, SqlText filter)
+    private async Task RemoveAsync(long tenant, DateTimeOffset before, SqlText events)
     {
         IAsyncEnumerable<Logged> oldest = Paging.ReadAllAsync<Logged>(RemovalPage, ReadAfter, CancellationToken.None);
         await foreach (long[] page in oldest.Select(one => one.Number).Chunk(RemovalPage).ConfigureAwait(false))
@@ -374,9 +376,7 @@ internal sealed class EventLog(SqlDatabase database)
             database.QueryAsync<Logged>(
                 NodeTask.Housekeeping,
                 $"""
-                SELECT e.published_at, e.number FROM iridium_event e {Db.Index("iridium_event_log")}
-                WHERE e.tenant = {tenant} AND e.data IS NOT NULL AND e.published_at < {before} {filter}
-                    AND {IsFinished}
+                SELECT e.published_at, e.number {events} AND e.published_at < {before} AND {IsFinished}
                     {SqlText.If(
                     last is not null,
                     $"AND (published_at, number) > ({last?.PublishedAt}, {last?.Number})"
@@ -443,6 +443,13 @@ internal sealed class EventLog(SqlDatabase database)
             return true;
         }
     }
+
+    /// <summary>Selects a tenant's asks <c>e</c>, without reading its other events.</summary>
+    public static SqlText AsksOf(SqlText tenant) =>
+        $"""
+            FROM iridium_event e {Db.Index("iridium_event_ask")}
+            WHERE e.tenant = {tenant} AND e.data IS NOT NULL AND e.webhook = '{SqlText.Raw(Asks)}'
+            """;
 
     public static StoredEvent ToHeader(SqlRow row) =>
         new()

@@ -141,12 +141,16 @@ internal sealed class FailureInbox(SqlDatabase database)
             }
         ));
         foreach (var same in (await GroupAsync(transaction, tenant, () => entries)).GroupBy(entry => entry.Group))
+        {
+            // Another node can have written a failure of a later version first.
+            int version = same.Max(entry => entry.Failure.Version);
             transaction.Add(
                 $"""
-                UPDATE iridium_failure SET ask_version = {same.Max(entry => entry.Failure.Version)}
-                WHERE tenant = {tenant} AND id = {same.Key}
+                UPDATE iridium_failure SET ask_version = {version}
+                WHERE tenant = {tenant} AND id = {same.Key} AND COALESCE(ask_version, 0) < {version}
                 """
             );
+        }
     }
 
     /// <param name="entries">Is called after the transaction's earlier queries have run.</param>

@@ -14,9 +14,11 @@ internal sealed class AskLog(StoreSession session, NodeEnvironment environment, 
     /// <summary>A tenant's buffer is written by one transaction.</summary>
     private const long MaxCost = TransactionSize.Page;
 
-    private readonly SemaphoreSlim _flushing = new(1);
     private readonly Lock _lock = new();
-    private Dictionary<Tenant, Buffer> _buffers = [];
+    private readonly Dictionary<Tenant, Buffer> _buffers = [];
+
+    /// <summary>Each tenant has at most one write in flight, and waits for no other tenant's.</summary>
+    private readonly Dictionary<Tenant, Task> _writes = [];
     private long _dueAt;
 
     /// <summary>Returns whether an ask is to be logged.</summary>
@@ -54,22 +56,36 @@ internal sealed class AskLog(StoreSession session, NodeEnvironment environment, 
     /// <summary>Begins to write in the background, unless it has just done so. Call it regularly.</summary>
     public void FlushIfDue()
     {
-        if (_buffers.Count == 0 || _flushing.CurrentCount == 0 || environment.Milliseconds < _dueAt)
+        if (environment.Milliseconds < _dueAt)
             return;
         _dueAt = environment.Milliseconds + IntervalMilliseconds;
-        _ = Task.Run(FlushAsync);
+        _ = StartWrites();
     }
 
     /// <summary>Writes all that has been added, unless the store is unavailable. It never throws.</summary>
     public async Task FlushAsync()
     {
-        using var permit = await SemaphorePermit.TakeAsync(_flushing, default).ConfigureAwait(false);
-        if (session.ReachableStore is not { } store)
-            return;
-        Dictionary<Tenant, Buffer> taken;
+        await StartWrites().ConfigureAwait(false);
+        // The first round has passed over the tenants that were being written.
+        await StartWrites().ConfigureAwait(false);
+    }
+
+    /// <returns>A task that completes with all writes in flight.</returns>
+    private Task StartWrites()
+    {
         lock (_lock)
-            (taken, _buffers) = (_buffers, []);
-        await Task.WhenAll(taken.Select(one => WriteAsync(store, one.Key, one.Value))).ConfigureAwait(false);
+        {
+            foreach (Tenant tenant in _writes.Keys.Where(tenant => _writes[tenant].IsCompleted))
+                _writes.Remove(tenant);
+            foreach ((Tenant tenant, Buffer buffer) in _buffers)
+            {
+                if (_writes.ContainsKey(tenant) || session.ReachableStore is not { } store)
+                    continue;
+                _buffers.Remove(tenant);
+                _writes[tenant] = Task.Run(() => WriteAsync(store, tenant, buffer));
+            }
+            return Task.WhenAll(_writes.Values);
+        }
     }
 
     private Buffer BufferOf(Tenant tenant) =>
@@ -94,6 +110,8 @@ internal sealed class AskLog(StoreSession session, NodeEnvironment environment, 
             )
                 ask.Event.Source = EventNames.SampledAskSource;
             tenant.Hooks.HasSkipped = false;
+            if (!tenant.IsStored)
+                await new AskTable(store).CreateTenantAsync(tenant.Name).ConfigureAwait(false);
             await new AskTable(store).AddAsync(tenant.Name, [.. buffer.Asks]).ConfigureAwait(false);
         }
         catch (Exception failure)

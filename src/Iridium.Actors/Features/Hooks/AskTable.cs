@@ -37,6 +37,17 @@ internal sealed class AskTable(ProgramStore store)
         return true;
     }
 
+    /// <summary>Creates a tenant for its first ask, as an event does, unless it has been deleted.</summary>
+    /// <remarks>
+    /// It has its own transaction, because an erasure could not wait for a row that is not committed.
+    /// </remarks>
+    public Task CreateTenantAsync(string tenant) => store.Database.WriteAsync(tenant, "tenant", async transaction =>
+        {
+            if (!await DeletionLog.IsTenantDeletedAsync(transaction, tenant))
+                TenantTable.Create(transaction, tenant);
+            return true;
+        });
+
     public async Task AddAsync(string tenant, LoggedAsk[] asks)
     {
         long bytes = await store
@@ -66,12 +77,6 @@ internal sealed class AskTable(ProgramStore store)
     /// <returns>About how much history it has added.</returns>
     private async ValueTask<long> AddAsync(SqlTransaction transaction, string tenant, LoggedAsk[] asks)
     {
-        // As with an event, the first ask creates its tenant, but a late one does not bring a deleted tenant back.
-        if (
-            await TenantTable.LockRowAsync(transaction, tenant) is null
-            && !await DeletionLog.IsTenantDeletedAsync(transaction, tenant)
-        )
-            TenantTable.Create(transaction, tenant);
         SqlText open = $"SELECT id FROM iridium_tenant t WHERE name = {tenant} AND NOT {PauseTable.IsFrozen($"t.id")}";
         if (
             await TenantTable.LockAsync(transaction, tenant) is not { } id

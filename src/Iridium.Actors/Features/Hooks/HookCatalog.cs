@@ -21,7 +21,8 @@ internal sealed record HookFunction(DeploymentRecord Version, Handler Handler, b
 
 /// <summary>A tenant's functions by the types of their asks, in the order of their deployments' names.</summary>
 /// <param name="View">The <see cref="TenantView.Key"/> of the view that it was made from.</param>
-internal sealed record HookTable(Guid View, ILookup<string, HookFunction> Functions);
+/// <param name="IsFrozen">Whether the tenant has been moved, or is being imported, which hides its versions.</param>
+internal sealed record HookTable(Guid View, ILookup<string, HookFunction> Functions, bool IsFrozen);
 
 /// <summary>
 /// Keeps all that an ask needs in memory, so that a warm one does not touch the store. It is thread-safe.
@@ -35,6 +36,9 @@ internal sealed class HookCatalog(
     ILogger logger
 )
 {
+    /// <summary>The condition that a version <c>d</c> has a function for a hook.</summary>
+    public static readonly SqlText HasHooks = $"({"\n"} || d.handlers LIKE {"%\n" + EventNames.HookPrefix + "%"})";
+
     /// <summary>With the node's tick and a read of the tenant, a change then applies within a second.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(350);
 
@@ -144,8 +148,7 @@ internal sealed class HookCatalog(
                 SELECT t.name, (SELECT e.published_at FROM iridium_event e {Db.Index("iridium_event_log")}
                     WHERE e.tenant = t.id AND e.data IS NOT NULL ORDER BY e.published_at DESC LIMIT 1) AS active_at
                 FROM iridium_tenant t WHERE t.name IS NOT NULL AND EXISTS (
-                    SELECT 1 FROM iridium_deployment d WHERE d.tenant = t.id
-                        AND {"\n"} || d.handlers LIKE {"%\n" + EventNames.HookPrefix + "%"})) hooked
+                    SELECT 1 FROM iridium_deployment d WHERE d.tenant = t.id AND {HasHooks})) hooked
             ORDER BY active_at DESC NULLS LAST LIMIT {Math.Min(workers.Options.MaxWorkers, TransactionSize.PageRows)}
             """;
 
@@ -197,6 +200,10 @@ internal sealed class HookCatalog(
             workers.Kept[tenant.Name] = tenant.ProgramsWorker;
         else
             workers.Kept.TryRemove(tenant.Name, out _);
-        return tenant.Hooks.Table = new HookTable(view.Key, functions.ToLookup(one => one.Handler.Pattern));
+        return tenant.Hooks.Table = new HookTable(
+            view.Key,
+            functions.ToLookup(one => one.Handler.Pattern),
+            IsFrozen: view is { Description: not null, Id: null }
+        );
     }
 }

@@ -54,7 +54,10 @@ internal sealed class IridiumHooks(string name, ClientContext context)
             tenant = node.Tenants[name];
             // An erasure that is committed after this point keeps the asks out of the log.
             latestDeletion = node.Session.Store?.Database.LatestDeletion.Value ?? 0;
-            functions = [.. (await node.Hooks.GetAsync(tenant, deadline.Token).ConfigureAwait(false)).Functions[type]];
+            HookTable table = await node.Hooks.GetAsync(tenant, deadline.Token).ConfigureAwait(false);
+            functions = [.. table.Functions[type]];
+            if (table.IsFrozen && functions.Length == 0)
+                throw new ProgramSuspendedException("It has been moved, or is being imported.");
         }
         catch (Exception unknown) when (unknown is IridiumException or OperationCanceledException)
         {

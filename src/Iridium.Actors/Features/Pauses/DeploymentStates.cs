@@ -164,6 +164,13 @@ internal sealed class DeploymentStates(SqlDatabase database)
                 && await RunTable.CloseOfNamesAsync(transaction, pause.Tenant, pause.Deployment!, WasDisabled)
             )
                 return true;
+            // No version has this number, so the failed asks count as those of an earlier one.
+            transaction.Add(
+                $"""
+                UPDATE iridium_failure SET ask_version = 0
+                WHERE tenant = {pause.Tenant} AND deployment = {pause.Deployment} AND ask_version > 0
+                """
+            );
             transaction.Add($"UPDATE iridium_pause SET reason = 'disabled' WHERE id = {pause.Id}");
             return false;
         }

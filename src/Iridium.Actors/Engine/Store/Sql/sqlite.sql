@@ -661,6 +661,8 @@ CREATE TABLE iridium_event (
 );
 -- A tenant's log in its order, and its oldest history.
 CREATE INDEX iridium_event_log ON iridium_event (tenant, published_at, number) WHERE data IS NOT NULL;
+-- The asks of hooks among those.
+CREATE INDEX iridium_event_ask ON iridium_event (tenant, published_at, number) WHERE data IS NOT NULL AND webhook = '/';
 -- The events of a subject.
 CREATE INDEX iridium_event_subject ON iridium_event (tenant, subject, published_at, number) WHERE subject IS NOT NULL;
 -- The events and the ids that have passed their age limits.
