@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using Google.Protobuf;
 using Iridium.Runtime.Execution;
 using Iridium.Runtime.Hooks;
@@ -12,7 +11,8 @@ namespace Iridium.Runtime.Workers;
 /// Keeps the programs of one worker, and computes the answers to its requests on the caller's threads. It is
 /// thread-safe.
 /// </summary>
-internal sealed class RequestServer(ImageCache images, IEngine engine)
+/// <param name="time">The clock that ends the turns and deadlines of asks; null for the system's.</param>
+internal sealed class RequestServer(ImageCache images, IEngine engine, TimeProvider? time = null)
 {
     private readonly ConcurrentDictionary<long, ProgramSlot> _programs = [];
     private readonly ConcurrentDictionary<long, CancellationTokenSource> _cancellations = [];
@@ -53,7 +53,7 @@ internal sealed class RequestServer(ImageCache images, IEngine engine)
                         ask,
                         images,
                         engine,
-                        () => Stopwatch.GetElapsedTime(0),
+                        () => (time ?? TimeProvider.System).GetElapsedTime(0),
                         bytes => Hold(ask.Tenant, bytes),
                         cancellation.Token
                     )

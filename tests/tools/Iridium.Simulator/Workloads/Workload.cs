@@ -61,6 +61,7 @@ internal abstract partial class Workload(Simulation world, Clients clients)
             new ScheduleWorkload(world, clients),
             new VersionWorkload(world, clients),
             new WideWorkload(world, clients),
+            new HookWorkload(world, clients),
         ];
         Workload[] recipes = world.HasRecipes ? [new RecipeWorkload(world, clients)] : [];
         if (world.Focus.Workloads is [_, ..] named)

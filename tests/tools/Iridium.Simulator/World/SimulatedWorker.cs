@@ -14,7 +14,7 @@ internal sealed class SimulatedWorker(Worker worker, SimulatedProcess process, T
     /// </summary>
     private static readonly Dictionary<string, WorkerResponse> Compilations = [];
 
-    private readonly RequestServer _server = new(new ImageCache(), Interpreter.Instance);
+    private readonly RequestServer _server = new(new ImageCache(), Interpreter.Instance, process);
 
     /// <summary>Occurs just before it would answer a request.</summary>
     public event Action<WorkerRequest>? Receiving;
