@@ -101,7 +101,7 @@ internal sealed class IridiumAccess(IServiceProvider services)
 
 /// <summary>The sender of an admitted request.</summary>
 /// <param name="Name">The user's or token's name.</param>
-/// <param name="Roles">Its roles. <see cref="IridiumRoles.Admin"/> includes the others.</param>
+/// <param name="Roles">The roles that it was given, without those that they include.</param>
 /// <param name="Tenant">The tenant that the request was admitted for.</param>
 /// <param name="BoundTenants">The tenants that it is bound to; empty if it can access all, and the cluster.</param>
 internal sealed record IridiumCaller(
@@ -122,7 +122,9 @@ internal sealed record IridiumCaller(
 
     public bool IsBound => !BoundTenants.IsEmpty;
 
-    public bool HasAny(IridiumRoles roles) => (Roles & (roles | IridiumRoles.Admin)) != 0;
+    public bool HasAny(IridiumRoles roles) =>
+        (Roles & (roles | IridiumRoles.Admin)) != 0
+        || (Roles.HasFlag(IridiumRoles.Draft) && roles.HasFlag(IridiumRoles.Read));
 
     public bool CanAccess(string tenant) => !IsBound || BoundTenants.Contains(tenant);
 }

@@ -8,8 +8,8 @@ namespace Iridium.AspNetCore;
 public static class IridiumAuthorization
 {
     /// <summary>
-    /// A claim that grants one role: <c>read</c>, <c>call</c>, <c>deploy</c>, <c>approve</c>, <c>operate</c>,
-    /// <c>monitor</c> or <c>admin</c>. A user can have several.
+    /// A claim that grants one role: <c>read</c>, <c>call</c>, <c>draft</c>, <c>deploy</c>, <c>approve</c>,
+    /// <c>operate</c>, <c>monitor</c> or <c>admin</c>. A user can have several.
     /// </summary>
     public const string RoleClaim = "iridium_role";
 
@@ -27,6 +27,9 @@ public static class IridiumAuthorization
 
     /// <summary>The name of an optional policy that decides who has <see cref="IridiumRoles.Call"/>.</summary>
     public const string CallPolicy = "Iridium.Call";
+
+    /// <summary>The name of an optional policy that decides who has <see cref="IridiumRoles.Draft"/>.</summary>
+    public const string DraftPolicy = "Iridium.Draft";
 
     /// <summary>The name of an optional policy that decides who has <see cref="IridiumRoles.Deploy"/>.</summary>
     public const string DeployPolicy = "Iridium.Deploy";

@@ -217,6 +217,9 @@ public sealed record DeployOptions
     /// <summary>Whether the caller may not read the tenant's events, and so gets only the backtest's numbers.</summary>
     internal bool HidesEvents { get; init; }
 
+    /// <summary>Whether the assistant of <see cref="Author"/> acts. For a draft, that is another author.</summary>
+    internal bool IsByAssistant { get; init; }
+
     /// <summary>
     /// From when on the new version also gets the logged events of types to which the previous one has not subscribed;
     /// null for none.

@@ -48,7 +48,7 @@ public interface IIridiumTokens
     Task<bool> RevokeAsync(string id, CancellationToken cancellationToken = default);
 }
 
-/// <summary>What a caller of the HTTP API is allowed to do. Only <see cref="Admin"/> includes other roles.</summary>
+/// <summary>What a caller of the HTTP API is allowed to do. A role includes another only if it says so.</summary>
 [Flags]
 public enum IridiumRoles
 {
@@ -61,7 +61,7 @@ public enum IridiumRoles
     /// <summary>Call functions, write input lines, and retrieve results.</summary>
     Call = 2,
 
-    /// <summary>Deploy code.</summary>
+    /// <summary>Deploy code, and read and save drafts.</summary>
     Deploy = 4,
 
     /// <summary>
@@ -82,6 +82,12 @@ public enum IridiumRoles
     /// their code nor their data.
     /// </summary>
     Monitor = 64,
+
+    /// <summary>
+    /// Everything of <see cref="Read"/>, and plan, run one event and save drafts. A backtest really calls the read-only
+    /// host functions, so this role can read whatever they return.
+    /// </summary>
+    Draft = 128,
 }
 
 /// <summary>An access token, without its secret.</summary>

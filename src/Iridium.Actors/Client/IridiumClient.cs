@@ -342,6 +342,15 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return new DeploymentHandle(tenant, name, context);
     }
 
+    public DraftHandle GetDraftHandle(string name) => new(this, GetDeploymentHandle(name).Name);
+
+    /// <summary>Lists the stored drafts by name.</summary>
+    public IAsyncEnumerable<DraftSummary> ListDraftsAsync(CancellationToken cancellationToken) =>
+        context.ReadAllAsync<DraftSummary>(
+            (store, last) => store.Drafts.ListAsync(tenant, last?.Name, ClientContext.Page),
+            cancellationToken
+        );
+
     /// <summary>Opens the journal of a copy that has failed in a backtest of this tenant.</summary>
     /// <returns>Null if its tenant, or a subject that has reached it, is no longer in the store.</returns>
     public async Task<IProgramHistory?> OpenHistoryAsync(FailedCopy copy, CancellationToken cancellationToken)

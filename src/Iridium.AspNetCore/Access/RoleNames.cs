@@ -9,6 +9,7 @@ internal static class RoleNames
     [
         (IridiumRoles.Read, "read", IridiumAuthorization.ReadPolicy),
         (IridiumRoles.Call, "call", IridiumAuthorization.CallPolicy),
+        (IridiumRoles.Draft, "draft", IridiumAuthorization.DraftPolicy),
         (IridiumRoles.Deploy, "deploy", IridiumAuthorization.DeployPolicy),
         (IridiumRoles.Approve, "approve", IridiumAuthorization.ApprovePolicy),
         (IridiumRoles.Operate, "operate", IridiumAuthorization.OperatePolicy),

@@ -27,6 +27,7 @@ internal sealed class RouteTable
             .. new LinkRoutes(services).All,
             .. FileRoutes.All,
             .. DeploymentRoutes.All,
+            .. DraftRoutes.All,
             .. SettingRoutes.All,
             .. RolloutRoutes.All,
             .. RecipeRoutes.All,

@@ -1,5 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Iridium.Palladium;
+using Iridium.Palladium.Errors;
 
 namespace Iridium.Client.Http;
 
@@ -104,6 +106,9 @@ internal sealed record DeployRequest(
     Grants? Grants = null
 ) : RolloutRequest
 {
+    /// <summary>Room for any file's name, yet short enough for the lists and tracebacks that repeat it.</summary>
+    private const int MaxFileNameLength = 300;
+
     /// <summary>A duration such as <c>30d</c> after which idle instances end, or 0 for never.</summary>
     public string? ExpireAfter { get; init; }
 
@@ -127,12 +132,49 @@ internal sealed record DeployRequest(
             Settings = options.Settings?.ToDictionary(),
         };
 
+    /// <exception cref="ArgumentException">A file has an invalid name.</exception>
+    public static ProgramSource SourceOf(
+        string text,
+        string file,
+        Dictionary<string, string> modules,
+        IReadOnlyDictionary<string, ReadOnlyMemory<byte>> files
+    ) => new(text, CheckFileName(file)) { Modules = ModulesOf(modules), Files = files };
+
     public override DeployOptions ToOptions(string author) =>
         base.ToOptions(author) with
         {
             Arguments = Arguments,
             Grants = Grants,
         };
+
+    private static Dictionary<string, PythonModule> ModulesOf(Dictionary<string, string> sources)
+    {
+        const string Package = "/__init__";
+        Dictionary<string, PythonModule> modules = [];
+        foreach ((string path, string? text) in sources)
+        {
+            string stem = CheckFileName(path)[..^".py".Length];
+            if (text is null || stem is [] or ['/', ..] or [.., '/'] || stem.Contains("//") || stem.Contains('.'))
+                throw new ArgumentException(
+                    $"'modules' must map relative paths such as 'shop/orders.py' to source code; '{path}' does not."
+                );
+            bool isPackage = stem.EndsWith(Package, StringComparison.Ordinal);
+            string name = (isPackage ? stem[..^Package.Length] : stem).Replace('/', '.');
+            modules[name] = new PythonModule(text, path, isPackage);
+        }
+        return modules;
+    }
+
+    /// <summary>
+    /// The compiler takes a .pyi file for a description of host functions, which only the host may declare.
+    /// </summary>
+    private static string CheckFileName(string file) =>
+        file.EndsWith(".py", StringComparison.Ordinal) && file.Length <= MaxFileNameLength && !file.Any(char.IsControl)
+            ? file
+            : throw new ArgumentException(
+                $"The file name '{Excerpt.Of(file, 80, "...")}' must end in .py, and have at most "
+                    + $"{MaxFileNameLength} characters and no control characters."
+            );
 }
 
 internal sealed record DeployResult(

@@ -34,6 +34,7 @@ public sealed class ImportTests : IAsyncLifetime
             ChangeTemplate(records, one => one.Arguments.Add(new string('x', 200_000))),
         ["a template is too large"] = records =>
             ChangeTemplate(records, one => one.HostFunctions.Add(new string('x', 2 << 20))),
+        ["a draft is invalid"] = records => records.Insert(1, new() { Draft = ByteString.CopyFromUtf8("{}") }),
         ["an image is repeated"] = records => records.Insert(1, records[1]),
         ["a template is missing"] = records => LastProgram(records).Template = new string('0', 64),
         ["version of 'counter/00001' is missing"] = records => records.RemoveAll(record => record.Version is not null),

@@ -111,6 +111,10 @@ public sealed class StoredBytesTests(ITestOutputHelper output) : IDisposable
                 await client.PublishAsync(new IridiumEvent("order", new string('e', 3000)) { Subject = "held" });
                 await TestNode.Until(() => _store.Count("iridium_inbox WHERE kind = 'event'") == index);
             },
+            index =>
+                client
+                    .GetDraftHandle($"large{index}")
+                    .SaveAsync(new(new string('d', 5000), "d.py"), new(), null, default),
             index => client.Context.Webhooks.SetAsync(Tenant, $"w{index}", new("none"), new([]), default),
             _ => node.Get<IIridiumTokens>().CreateAsync("token", IridiumRoles.Call, Tenant),
             index =>

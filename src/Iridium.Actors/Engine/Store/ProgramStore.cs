@@ -79,6 +79,8 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
 
     public DeploymentTable Deployments { get; } = new(database, options);
 
+    public DraftTable Drafts { get; } = new(database);
+
     public RecipeTable Recipes { get; } = new(database);
 
     public TenantTable Tenants { get; } = new(database);

@@ -58,14 +58,14 @@ internal sealed class ArchiveRules
     public static void RequireTime(long time) =>
         Require(time >= 0 && time <= ArchiveFormat.MaxTime, "a time is out of range");
 
-    /// <param name="validate">One of the methods of <see cref="Names"/>.</param>
+    /// <param name="validate">A check such as those of <see cref="Names"/>.</param>
     public static void RequireName(string what, Action validate)
     {
         try
         {
             validate();
         }
-        catch (ArgumentException invalid)
+        catch (Exception invalid) when (invalid is ArgumentException or System.Text.Json.JsonException)
         {
             throw new InvalidDataException(
                 $"{what} is invalid. {invalid.Message.Split(" (Parameter '")[0].TrimEnd('.')}"
@@ -100,6 +100,10 @@ internal sealed class ArchiveRules
                 break;
             case ArchiveRecord.KindOneofCase.Version:
                 CheckVersion(record.Version);
+                break;
+            case ArchiveRecord.KindOneofCase.Draft:
+                Require(record.Draft.Length <= DraftTable.MaxBytes, "a draft is too large");
+                RequireName("a draft", () => DraftTable.Decode(record.Draft.Span));
                 break;
             case ArchiveRecord.KindOneofCase.Program:
                 CheckProgram(record.Program);

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Features.Deployments;
 using Iridium.Actors.Features.Events;
 using Iridium.Actors.Features.PendingCalls;
 using Iridium.Actors.Features.Secrets;
@@ -216,6 +217,16 @@ internal sealed class Exporter(
         );
         await foreach (DeploymentRecord deployment in deployments.ConfigureAwait(false))
             await WriteVersionsAsync(deployment.Name).ConfigureAwait(false);
+        var drafts = Paging.ReadAllAsync<DraftSummary>(
+            Page,
+            last => store.Drafts.ListAsync(tenant, last?.Name, Page),
+            cancellationToken
+        );
+        await foreach (DraftSummary draft in drafts.ConfigureAwait(false))
+        {
+            if (await store.Drafts.FindAsync(tenant, draft.Name).ConfigureAwait(false) is { } json)
+                await WriteAsync(new() { Draft = json.ToByteString() }).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Writes the versions of a deployment that the archive does not have yet.</summary>

@@ -174,7 +174,7 @@ internal sealed class ImportTable(SqlDatabase database)
     /// <returns>A kind of data that the tenant has; null if it has none.</returns>
     private static async ValueTask<string?> FindDataAsync(SqlTransaction transaction, SqlText tenantId)
     {
-        foreach (string kind in (string[])["deployment", "program", "event"])
+        foreach (string kind in (string[])["deployment", "program", "event", "draft"])
         {
             // A request that has come before its tenant's archive leaves only a logged ask.
             SqlText isData = SqlText.If(kind == "event", $"AND NOT {EventLog.IsAsk}");
@@ -254,9 +254,9 @@ internal sealed class ImportTable(SqlDatabase database)
     /// <returns>Whether there may be more.</returns>
     private static async ValueTask<bool> RemoveRowsAsync(SqlTransaction transaction, long tenant)
     {
-        foreach (string table in (string[])["iridium_inbox", "iridium_run", "iridium_event", "iridium_occurrence"])
+        foreach (string kind in (string[])["inbox", "run", "event", "occurrence", "draft"])
         {
-            if (await transaction.DeletePageAsync(table, $"tenant = {tenant}"))
+            if (await transaction.DeletePageAsync($"iridium_{kind}", $"tenant = {tenant}"))
                 return true;
         }
         List<long> programs = await transaction.QueryAsync<long>(

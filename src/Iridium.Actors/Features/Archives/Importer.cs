@@ -1,5 +1,6 @@
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Deployments;
 using Iridium.Actors.Features.Events;
 using Iridium.Actors.Features.Pauses;
 using Iridium.Actors.Features.PendingCalls;
@@ -195,6 +196,11 @@ internal sealed class Importer(
                 break;
             case ArchiveRecord.KindOneofCase.Version:
                 AddVersion(record.Version, rules);
+                break;
+            case ArchiveRecord.KindOneofCase.Draft:
+                byte[] json = record.Draft.ToArrayWithoutCopy();
+                SqlText put = DraftTable.Put(_session.TenantId, DraftTable.Decode(json), json);
+                _batch.AddRow(json.Length, write => write.Add(put));
                 break;
             case ArchiveRecord.KindOneofCase.Program:
                 AddProgram(record.Program, rules.OriginOf(record.Program.Template));

@@ -193,7 +193,7 @@ internal sealed class Deployer(
         );
     }
 
-    private static string? FindMistake(DeployOptions options) =>
+    public static string? FindMistake(DeployOptions options) =>
         options switch
         {
             { Note: { } note } when !TemplateRules.AllowsNote(note) =>

@@ -224,12 +224,13 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
                     AND {IsUsed}) origins GROUP BY version ORDER BY version
                 """);
 
-    /// <summary>Deletes all versions. The caller holds the tenant's lock, and advances the revision.</summary>
+    /// <summary>Deletes all versions and the draft. The caller locks the tenant, and advances the revision.</summary>
     /// <remarks>If there can be many, <see cref="VersionPruning.TrimAsync"/> must come first.</remarks>
     public static void Delete(SqlTransaction transaction, long tenant, string name)
     {
         BlobTable.DeleteReferences(transaction, "iridium_deployment", $"tenant = {tenant} AND name = {name}");
         OriginTable.DeleteUnused(transaction, $"tenant = {tenant} AND deployment = {name}");
+        transaction.Add($"DELETE FROM iridium_draft WHERE tenant = {tenant} AND name = {name}");
         DeploymentStates.Delete(transaction, tenant, name);
         BlobTable.ReleaseOwner(transaction, tenant, BlobOwnerKind.Deployment, name);
     }

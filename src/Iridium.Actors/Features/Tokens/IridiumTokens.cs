@@ -45,7 +45,7 @@ internal sealed class IridiumTokens(
             Names.ValidateTenant(tenant, nameof(tenant));
         if (roles == IridiumRoles.None || (roles & ~AllRoles) != 0)
             throw new ArgumentException(
-                "A token needs at least one of the roles read, call, deploy, approve, operate, monitor and admin.",
+                "A token needs one of the roles read, call, draft, deploy, approve, operate, monitor and admin.",
                 nameof(roles)
             );
         if (lifetime <= TimeSpan.Zero)

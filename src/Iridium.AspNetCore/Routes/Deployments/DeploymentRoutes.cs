@@ -31,9 +31,6 @@ internal static class DeploymentRoutes
 {
     private const string Deployment = "/deployments/{deployment}";
 
-    /// <summary>Room for any file's name, yet short enough for the lists and tracebacks that repeat it.</summary>
-    private const int MaxFileNameLength = 300;
-
     private static readonly ApiParameter Version = new("version", "integer", "The version; the default is the latest.");
 
     public static ApiRoute[] All =>
@@ -63,7 +60,7 @@ internal static class DeploymentRoutes
                 .AsCostly()
                 .Accepts<DeployRequest>()
                 .Returns(DeployAsync),
-            Post("planDeployment", $"{Deployment}/plan", IridiumRoles.Deploy)
+            Post("planDeployment", $"{Deployment}/plan", IridiumRoles.Draft | IridiumRoles.Deploy)
                 .WithSummary(
                     $"Tries source code on copies of instances, and changes nothing.{RolloutRoutes.ProgressNote}"
                 )
@@ -169,7 +166,7 @@ internal static class DeploymentRoutes
         return FilesOf(await RolloutRoutes.HandleOf(request).GetModulesAsync(version, request.Cancellation));
     }
 
-    private static async Task<(string Name, ProgramSource Source, DeployOptions Options)> ReadAsync(ApiRequest request)
+    public static async Task<(string Name, ProgramSource Source, DeployOptions Options)> ReadAsync(ApiRequest request)
     {
         string name = ProgramId.Create(request.Client.Tenant, request.Segment("deployment")).Name;
         DeployRequest body = await request.ReadAsync<DeployRequest>(
@@ -181,8 +178,12 @@ internal static class DeploymentRoutes
         CheckSourceSize(body, request.Options.MaxSourceBytes);
         ProgramFiles files = ProgramFilesOf(body.Files ?? []);
         request.ReleaseParsed();
-        string file = CheckFileName(body.File ?? $"{name}.py");
-        var source = new ProgramSource(body.Source, file) { Modules = ModulesOf(body.Modules ?? []), Files = files };
+        ProgramSource source = DeployRequest.SourceOf(
+            body.Source,
+            body.File ?? $"{name}.py",
+            body.Modules ?? [],
+            files
+        );
         TimeSpan? expiry = body.ExpireAfter is { } idle ? Duration.Parse(idle, "expireAfter", Duration.Max) : null;
         return (name, source, RolloutRoutes.OptionsOf(request, body) with { ExpireAfter = expiry });
     }
@@ -199,7 +200,11 @@ internal static class DeploymentRoutes
     private static async Task<DeployResult> DeployAsync(ApiRequest request)
     {
         (string name, ProgramSource source, DeployOptions options) = await ReadAsync(request);
-        Deployment deployment = await request.Client.DeployAsync(name, source, options, request.Cancellation);
+        return ResultOf(request, await request.Client.DeployAsync(name, source, options, request.Cancellation));
+    }
+
+    public static DeployResult ResultOf(ApiRequest request, Deployment deployment)
+    {
         if (deployment.IsNew)
             request.Context.Response.StatusCode = StatusCodes.Status201Created;
         return new DeployResult(deployment, [.. deployment.Warnings.Select(SourceProblem.From)]);
@@ -228,35 +233,6 @@ internal static class DeploymentRoutes
         }
         return ProgramFiles.From(files.ToDictionary(file => file.Key, file => (ReadOnlyMemory<byte>)file.Value));
     }
-
-    private static Dictionary<string, PythonModule> ModulesOf(Dictionary<string, string> sources)
-    {
-        const string Package = "/__init__";
-        Dictionary<string, PythonModule> modules = [];
-        foreach ((string path, string? text) in sources)
-        {
-            string stem = CheckFileName(path)[..^".py".Length];
-            if (text is null || stem is [] or ['/', ..] or [.., '/'] || stem.Contains("//") || stem.Contains('.'))
-                throw ApiProblem.BadRequest(
-                    $"'modules' must map relative paths such as 'shop/orders.py' to source code; '{path}' does not."
-                );
-            bool isPackage = stem.EndsWith(Package, StringComparison.Ordinal);
-            string name = (isPackage ? stem[..^Package.Length] : stem).Replace('/', '.');
-            modules[name] = new PythonModule(text, path, isPackage);
-        }
-        return modules;
-    }
-
-    /// <summary>
-    /// The compiler takes a .pyi file for a description of host functions, which only the host may declare.
-    /// </summary>
-    private static string CheckFileName(string file) =>
-        file.EndsWith(".py", StringComparison.Ordinal) && file.Length <= MaxFileNameLength && !file.Any(char.IsControl)
-            ? file
-            : throw ApiProblem.BadRequest(
-                $"The file name '{ApiRequest.Shorten(file)}' must end in .py, and have at most "
-                    + $"{MaxFileNameLength} characters and no control characters."
-            );
 
     private static Task DeleteAsync(ApiRequest request) =>
         JobRoutes.DeleteAsync(request, request.Client.Jobs, async rate =>

@@ -34,7 +34,7 @@ internal static class RolloutRoutes
             Get("getRollout", $"{Deployment}/rollout", IridiumRoles.Read | IridiumRoles.Deploy)
                 .WithSummary("Counts the instances on each version, and lists those that rejected the latest.")
                 .Returns(request => HandleOf(request).GetStatusAsync(request.Cancellation)),
-            Post("planRollback", $"{Deployment}/rollback/plan", IridiumRoles.Deploy)
+            Post("planRollback", $"{Deployment}/rollback/plan", IridiumRoles.Draft | IridiumRoles.Deploy)
                 .WithSummary($"Tries a rollback on copies of instances, and changes nothing.{ProgressNote}")
                 .AsCostly()
                 .Accepts<RolloutRequest>()

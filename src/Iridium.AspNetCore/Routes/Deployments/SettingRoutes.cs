@@ -38,7 +38,7 @@ internal static class SettingRoutes
                 .WithSummary("Changes settings as PUT does, with the options of a deploy, such as a note.")
                 .AsCostly()
                 .Returns<RolloutRequest, Deployment>(SetAsync),
-            Post("planSettings", $"{Settings}/plan", IridiumRoles.Deploy)
+            Post("planSettings", $"{Settings}/plan", IridiumRoles.Draft | IridiumRoles.Deploy)
                 .WithSummary($"Tries values on copies of instances, and changes nothing.{RolloutRoutes.ProgressNote}")
                 .AsCostly()
                 .Accepts<RolloutRequest>()

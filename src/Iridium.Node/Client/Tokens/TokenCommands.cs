@@ -13,11 +13,11 @@ internal static class TokenCommands
         var roles = new Option<string[]>("--role")
         {
             Description =
-                "read, call, deploy, approve, operate, monitor or admin; repeat it, or separate them by commas",
+                "read, call, draft, deploy, approve, operate, monitor or admin; repeat it, or separate them by commas",
             Required = true,
             HelpName = "role",
         };
-        roles.CompletionSources.Add("read", "call", "deploy", "approve", "operate", "monitor", "admin");
+        roles.CompletionSources.Add("read", "call", "draft", "deploy", "approve", "operate", "monitor", "admin");
         var lifetime = new TextOption(
             "--expires-in",
             "duration",

@@ -22,7 +22,8 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
             + "describeDeployment getDeploymentOpenApi getStubs getOpenApi listJobs describeJob setJobRate cancelJob "
             + "writeFile writeFileSingleton deleteFile deleteFileSingleton listSecrets setSecret deleteSecret "
             + "listWebhooks describeWebhook setWebhook deleteWebhook checkHostContract getDeploymentState "
-            + "setDeploymentState getSettings setSettings deploySettings planSettings getGrants listEventTypes"
+            + "setDeploymentState getSettings setSettings deploySettings planSettings getGrants listEventTypes "
+            + "getDraft saveDraft deleteDraft deployDraft"
     )]
     [InlineData(
         IridiumRoles.Approve,
@@ -37,16 +38,20 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
             + "resumeTenantRateLimit redeliver previewRedelivery getDeploymentState setDeploymentState"
     )]
     [InlineData(IridiumRoles.Monitor, "checkHostContract")]
-    [InlineData(IridiumRoles.Read, null)]
-    public async Task Every_route_rejects_and_audits_too_weak_a_role(IridiumRoles role, string? allowed)
+    [InlineData(IridiumRoles.Read, "")]
+    [InlineData(IridiumRoles.Draft, "planDeployment planRollback planSettings saveDraft deleteDraft")]
+    public async Task Every_route_rejects_and_audits_too_weak_a_role(IridiumRoles role, string allowed)
     {
         string token = await app.CreateTokenAsync(role);
         foreach (ApiRoute route in app.Routes)
         {
-            bool isAllowed = allowed?.Split(' ').Contains(route.Name)
-                ?? route
-                    is { Method: "GET", Name: not ("getResult" or "getCell" or "listTokens") }
-                        or { Name: "query" or "querySingleton" };
+            bool onlyReads =
+                route
+                is { Method: "GET", Name: not ("getResult" or "getCell" or "listTokens") }
+                    or { Name: "query" or "querySingleton" };
+            bool isAllowed =
+                allowed.Split(' ').Contains(route.Name)
+                || (onlyReads && role is IridiumRoles.Read or IridiumRoles.Draft);
             if (isAllowed)
             {
                 Reply reply = await app.ProbeAsync(LineOf(route), null, token);
@@ -134,7 +139,7 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
     [Fact]
     public void The_roles_keep_the_numbers_that_stored_tokens_have() =>
         Assert.Equal(
-            "None 0, Read 1, Call 2, Deploy 4, Admin 8, Approve 16, Operate 32, Monitor 64",
+            "None 0, Read 1, Call 2, Deploy 4, Admin 8, Approve 16, Operate 32, Monitor 64, Draft 128",
             string.Join(", ", Enum.GetValues<IridiumRoles>().Select(role => $"{role} {(int)role}"))
         );
 }

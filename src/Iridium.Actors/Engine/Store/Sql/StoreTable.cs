@@ -103,6 +103,8 @@ internal sealed partial record StoreTable(string Name, string Size)
             Kind = StorageKind.Code,
             Deployment = "@name",
         },
+        // As code, drafts could fill the reserve that lets a full tenant deploy a fix.
+        new("iridium_draft", "400 + 2 * #name + #author + #data") { Deployment = "@name", IsDeletedWithTenant = true },
         new("iridium_origin", "500 + 2 * #deployment") { Kind = StorageKind.Code, Deployment = "@deployment" },
         // The deletion of a tenant and its revoked tokens outlive it, and must not count toward a namesake.
         new(

@@ -268,6 +268,19 @@ CREATE INDEX iridium_blob_hold_time ON iridium_blob_hold (held_since, tenant);
 -- Whether a blob is held.
 CREATE INDEX iridium_blob_hold_hash ON iridium_blob_hold (hash, tenant, held_since);
 
+-- The one stored draft of a deployment, which need not exist yet.
+CREATE TABLE iridium_draft (
+    tenant BIGINT NOT NULL,
+    name TEXT COLLATE "C" NOT NULL,
+    revision BIGINT NOT NULL,
+    author BYTEA NOT NULL,
+    is_by_assistant BOOLEAN NOT NULL,
+    saved_at TIMESTAMPTZ NOT NULL,
+    data BYTEA NOT NULL,                    -- All of it, in JSON. The other columns repeat what a list needs.
+    PRIMARY KEY (tenant, name)
+    -- Erasure ignores name, author, data.
+);
+
 -- The versions of deployments.
 CREATE TABLE iridium_deployment (
     tenant BIGINT NOT NULL,

@@ -247,6 +247,18 @@ CREATE INDEX iridium_blob_hold_time ON iridium_blob_hold (held_since, tenant);
 -- Whether a blob is held.
 CREATE INDEX iridium_blob_hold_hash ON iridium_blob_hold (hash, tenant, held_since);
 
+-- The one stored draft of a deployment, which need not exist yet.
+CREATE TABLE iridium_draft (
+    tenant INTEGER NOT NULL,
+    name TEXT NOT NULL,
+    revision INTEGER NOT NULL,
+    author BLOB NOT NULL,
+    is_by_assistant BOOLEAN NOT NULL,
+    saved_at TIMESTAMP NOT NULL,
+    data BLOB NOT NULL,                     -- All of it, in JSON. The other columns repeat what a list needs.
+    PRIMARY KEY (tenant, name)
+);
+
 -- The versions of deployments.
 CREATE TABLE iridium_deployment (
     tenant INTEGER NOT NULL,

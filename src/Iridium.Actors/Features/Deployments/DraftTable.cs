@@ -1,0 +1,161 @@
+using System.Text.Json;
+using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Actors.Features.Archives;
+using Iridium.Client.Http;
+using Iridium.Vm.Image;
+
+namespace Iridium.Actors.Features.Deployments;
+
+/// <summary>A stored draft without its content.</summary>
+/// <param name="Bytes">About what it counts toward the tenant's stored bytes, which alone bound the drafts.</param>
+internal sealed record DraftSummary(
+    string Name,
+    long Revision,
+    string Author,
+    bool IsByAssistant,
+    DateTimeOffset SavedAt,
+    long Bytes
+);
+
+/// <summary>The stored drafts, at most one for each name of a deployment.</summary>
+internal sealed class DraftTable(SqlDatabase database)
+{
+    /// <summary>A draft is one row, and one transaction both overwrites the old one and writes the new.</summary>
+    public const int MaxBytes = (int)(TransactionSize.Bound / 4);
+
+    private const int RowBytes = 400;
+
+    private static readonly JsonSerializerOptions Json = new(ClientJson.Options)
+    {
+        RespectNullableAnnotations = true,
+        RespectRequiredConstructorParameters = true,
+    };
+
+    private static SqlText Summaries(string tenant) =>
+        $"""
+            SELECT name, revision, author, is_by_assistant, saved_at, octet_length(data) AS bytes
+            FROM iridium_draft WHERE tenant = {TenantTable.IdOf(tenant)}
+            """;
+
+    /// <exception cref="ArgumentException">A setting cannot be written as JSON.</exception>
+    public static byte[] Encode(DeploymentDraft draft)
+    {
+        try
+        {
+            return JsonSerializer.SerializeToUtf8Bytes(draft, Json);
+        }
+        catch (Exception invalid) when (invalid is JsonException or InvalidOperationException)
+        {
+            throw new ArgumentException("A setting's value is not valid text or JSON. Correct it.", invalid);
+        }
+    }
+
+    /// <summary>Reads a draft, and checks what a save and an import must both check. It does not compile.</summary>
+    /// <exception cref="ArgumentException">It breaks a rule.</exception>
+    public static DeploymentDraft Decode(ReadOnlySpan<byte> json)
+    {
+        DeploymentDraft draft = JsonSerializer.Deserialize<DeploymentDraft>(json, Json) ?? throw new JsonException();
+        Names.ValidateDeployment(draft.Deployment, nameof(json));
+        ProgramFiles.From(draft.ToSource().Files);
+        draft.Grants?.Validate(nameof(json));
+        if ((Names.FindInternalUse(draft.Deployment) ?? Deployer.FindMistake(draft.ToOptions())) is { } mistake)
+            throw new ArgumentException(mistake);
+        return draft is { Revision: > 0, BaseVersion: >= 0, Author.Length: <= TemplateRules.MaxAuthorLength }
+            ? draft
+            : throw new ArgumentException("The revision, the expected version or the author is out of range.");
+    }
+
+    public static SqlText Put(long tenant, DeploymentDraft draft, byte[] json)
+    {
+        (string, SqlValue)[] columns =
+        [
+            ("revision", draft.Revision),
+            ("author", ColumnCodec.Encode(draft.Author)),
+            ("is_by_assistant", draft.IsByAssistant),
+            ("saved_at", draft.SavedAt),
+            ("data", json),
+        ];
+        return $"""
+            INSERT INTO iridium_draft (tenant, name, {columns:names})
+            VALUES ({tenant}, {draft.Deployment}, {columns:values})
+            ON CONFLICT (tenant, name) DO UPDATE SET {columns:assignments}
+            """;
+    }
+
+    /// <summary>Returns a draft in JSON; null if there is none.</summary>
+    public Task<byte[]?> FindAsync(string tenant, string name) =>
+        database.FindAsync(
+            tenant,
+            $"SELECT data FROM iridium_draft WHERE tenant = {TenantTable.IdOf(tenant)} AND name = {name}",
+            row => row.Bytes("data")
+        );
+
+    public Task<DraftSummary?> FindSummaryAsync(string tenant, string name) =>
+        database.FindAsync(tenant, $"{Summaries(tenant)} AND name = {name}", Read);
+
+    public Task<IReadOnlyList<DraftSummary>> ListAsync(string tenant, string? after, int limit) =>
+        database.QueryAsync(tenant, $"{Summaries(tenant)} AND name > {after ?? ""} ORDER BY name LIMIT {limit}", Read);
+
+    /// <param name="check">Gets the draft that is replaced, or null, under the tenant's lock. It can throw.</param>
+    public async Task SaveAsync(
+        string tenant,
+        DeploymentDraft draft,
+        byte[] json,
+        long? maxStoredBytes,
+        Action<DraftSummary?> check
+    )
+    {
+        string name = draft.Deployment;
+        DraftSummary? earlier = await FindSummaryAsync(tenant, name).ConfigureAwait(false);
+        // An editor saves after every pause, so only the growth counts.
+        long growth = RowBytes + json.Length - (earlier?.Bytes ?? 0);
+        if (growth > 0)
+            await database.Storage.RequireRoomAsync(tenant, growth, maxStoredBytes, "The draft").ConfigureAwait(false);
+        await database
+            .WriteAsync(tenant, "draft", async transaction =>
+            {
+                long id = await TenantTable.CreateAndLockAsync(transaction, tenant);
+                await ImportTable.RequireNoneAsync(transaction, tenant);
+                await DeletionJobs.RequireNoneAsync(transaction, tenant, name);
+                check(await FindAsync(transaction, tenant, name));
+                transaction.Add(Put(id, draft, json));
+                return true;
+            })
+            .ConfigureAwait(false);
+        if (growth > 0)
+            database.Storage.Add(tenant, growth);
+        else
+            database.Storage.NoteChange(tenant);
+    }
+
+    /// <param name="mayDelete">Gets the draft under the tenant's lock. It can throw.</param>
+    public async Task<bool> DeleteAsync(string tenant, string name, Predicate<DraftSummary> mayDelete)
+    {
+        bool isDeleted = await database
+            .DeleteAsync(tenant, async transaction =>
+                await TenantTable.LockAsync(transaction, tenant) is { } id
+                && await FindAsync(transaction, tenant, name) is { } found
+                && mayDelete(found)
+                && await transaction.ExecuteAsync($"DELETE FROM iridium_draft WHERE tenant = {id} AND name = {name}")
+                    > 0
+            )
+            .ConfigureAwait(false);
+        if (isDeleted)
+            database.Storage.NoteChange(tenant);
+        return isDeleted;
+    }
+
+    private static async ValueTask<DraftSummary?> FindAsync(SqlTransaction transaction, string tenant, string name) =>
+        (await transaction.QueryAsync($"{Summaries(tenant)} AND name = {name}", Read)).SingleOrDefault();
+
+    private static DraftSummary Read(SqlRow row) =>
+        new(
+            row.Text("name"),
+            row.Long("revision"),
+            row.Decoded("author"),
+            row.Bool("is_by_assistant"),
+            row.Time("saved_at"),
+            RowBytes + row.Long("bytes")
+        );
+}

@@ -1,0 +1,89 @@
+using System.Security.Cryptography;
+using Iridium.Actors.Features.Archives;
+using Iridium.Actors.Features.Deployments;
+using Iridium.Actors.Tests.Archives;
+using Iridium.Client.Http;
+
+namespace Iridium.Actors.Tests.Deployments;
+
+/// <summary>What the store does with drafts. <c>DraftRouteTests</c> has the rules of revisions.</summary>
+public sealed class StoredDraftTests : IAsyncLifetime
+{
+    private readonly TestStore _store = new();
+    private TestNode _node = null!;
+
+    private IridiumClient Client => _node.Client.ForTenant("acme");
+
+    public async Task InitializeAsync() => _node = await TestNode.StartAsync(_store.Location);
+
+    public async Task DisposeAsync()
+    {
+        await _node.DisposeAsync();
+        _store.Dispose();
+    }
+
+    [Fact]
+    public async Task Drafts_count_toward_the_stored_bytes_but_a_replaced_one_does_not()
+    {
+        await _node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxStoredBytes = 250_000 });
+        for (int round = 0; round < 5; round++)
+            await SaveAsync("one", 100_000);
+        await SaveAsync("two", 100_000);
+
+        await Assert.ThrowsAsync<QuotaExceededException>(() => SaveAsync("three", 100_000));
+
+        Assert.InRange((await _node.Tenants.GetAsync("acme"))!.Usage.StoredBytes, 200_000, 210_000);
+        Assert.True(await Client.GetDraftHandle("one").DeleteAsync(new(), null, default));
+        Assert.InRange((await _node.Tenants.GetAsync("acme"))!.Usage.StoredBytes, 100_000, 105_000);
+    }
+
+    [Fact]
+    public async Task The_largest_drafts_are_replaced_and_deleted_within_the_bound_of_a_transaction()
+    {
+        await Assert.ThrowsAsync<PayloadTooLargeException>(() => SaveAsync("large", DraftTable.MaxBytes));
+        for (int index = 0; index < 10; index++)
+            await SaveAsync($"large{index % 9}", DraftTable.MaxBytes - 1000);
+
+        await _node.Tenants.DeleteAsync("acme");
+
+        Assert.Equal(0, _store.Count("iridium_draft"));
+    }
+
+    [Fact]
+    public async Task A_draft_goes_with_its_deployment()
+    {
+        await _node.DeployAsync("shop", "pass", "acme");
+        await SaveAsync("shop");
+        await SaveAsync("new");
+
+        await Client.DeleteDeploymentAsync("shop");
+
+        Assert.Equal(["new"], await Client.ListDraftsAsync(default).Select(draft => draft.Name).ToListAsync());
+    }
+
+    [Fact]
+    public async Task Drafts_travel_in_an_archive_and_a_failed_import_leaves_none()
+    {
+        DeploymentDraft saved = await SaveAsync("new", 3 << 20);
+        byte[] archive = await Client.ExportAsync();
+        List<ArchiveRecord> records = await ArchiveFiles.RecordsOfAsync(archive);
+        records[^1].End.Programs++;
+        IridiumClient copy = Client.ForTenant("copy");
+
+        await Assert.ThrowsAsync<InvalidArchiveException>(async () =>
+            await copy.ImportAsync(await ArchiveFiles.ForgeAsync(records))
+        );
+        Assert.Equal(1, _store.Count("iridium_draft"));
+        await copy.ImportAsync(archive);
+
+        DeploymentDraft imported = (await copy.GetDraftHandle("new").GetAsync(default))!;
+        Assert.Equal(DraftTable.Encode(saved), DraftTable.Encode(imported));
+        await Assert.ThrowsAsync<ProgramRejectedException>(() => Client.ImportAsync(archive));
+        await _node.AssertIntactAsync();
+    }
+
+    private Task<DeploymentDraft> SaveAsync(string name, int length = 10) =>
+        Client
+            .GetDraftHandle(name)
+            .SaveAsync(new($"# {RandomNumberGenerator.GetHexString(length)}", "a.py"), new(), null, default);
+}
