@@ -18,6 +18,7 @@ internal sealed class Pipeline(IServiceProvider services, Site site)
     public async Task RunAsync(HttpContext context, DashboardRoute route)
     {
         HttpRequest request = context.Request;
+        Words.Use(context);
         // A site that has opened the dashboard in a window loses its handle, with which it could time the pages.
         context.Response.Headers["Cross-Origin-Opener-Policy"] = "same-origin";
         context.Response.Headers["Referrer-Policy"] = "same-origin";
@@ -116,6 +117,9 @@ internal sealed class Pipeline(IServiceProvider services, Site site)
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         deadline.CancelAfter(_limits.RequestTimeout);
         var visit = new Visit(context, caller, site, route.Path, deadline.Token);
+        // Only the parts that an operator's page shares with the console could be translated.
+        if (!visit.IsConsole)
+            Words.UseEnglish();
         Html body;
         try
         {
@@ -166,7 +170,7 @@ internal sealed class Pipeline(IServiceProvider services, Site site)
     private Task ReadFormAsync(HttpContext context, DashboardRoute route, CancellationToken cancellationToken)
     {
         if (site.Options.IsReadOnly && route.Role != IridiumRoles.Read)
-            throw new BadHttpRequestException("This dashboard is read-only.", StatusCodes.Status403Forbidden);
+            throw new BadHttpRequestException(T("This dashboard is read-only."), StatusCodes.Status403Forbidden);
         return PostedForm.ReadAsync(context, _limits.MaxSourceBytes, cancellationToken);
     }
 

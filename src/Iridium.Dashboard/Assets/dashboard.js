@@ -1,6 +1,12 @@
 // The server renders every page. This script loads them again without losing the user's place, and submits forms.
+
+/** Translates a text, and fills in its placeholders. The server finds each text here, so it must be one literal. */
+const t = (text, ...values) => (JSON.parse(document.documentElement.dataset.texts)[text] ?? text).replace(/\{(\d+)\}/g, (_, index) => values[index]);
+
 (() => {
   const root = document.documentElement;
+  // The invariant culture has no name, and a clock of 24 hours. A browser knows no sort order, as in de-DE_phoneb.
+  const locale = root.dataset.culture.split('_')[0] || 'en-u-hc-h23';
   const main = () => document.querySelector('main');
   // A browser can deny its storage to a frame in another site.
   const storage = (() => { try { return localStorage; } catch { return null; } })();
@@ -14,7 +20,7 @@
 
   function decorate(page) {
     python.highlight(page);
-    const words = new Intl.RelativeTimeFormat('en', { style: 'narrow' });
+    const words = new Intl.RelativeTimeFormat(locale, { style: locale.startsWith('en') ? 'narrow' : 'short' });
     for (const log of page.querySelectorAll('.log')) {
       const date = new Date(log.dataset.at);
       log.dataset.time = date.toLocaleTimeString('en-GB');
@@ -22,13 +28,13 @@
     }
     for (const time of page.querySelectorAll('time[data-clock]')) {
       const date = new Date(time.dateTime), day = date.toDateString() === new Date().toDateString() ? {} : { month: 'short', day: 'numeric' };
-      time.textContent = date.toLocaleString('en', { ...day, hour: '2-digit', minute: '2-digit', hourCycle: 'h23' });
+      time.textContent = date.toLocaleString(locale, { ...day, hour: '2-digit', minute: '2-digit' });
     }
     for (const time of page.querySelectorAll('time:not([data-clock])')) {
       const date = new Date(time.dateTime), seconds = (date - Date.now()) / 1000;
       const [unit, size] = [['day', 86400], ['hour', 3600], ['minute', 60], ['second', 1]].find(([, size]) => Math.abs(seconds) >= size) ?? [];
-      time.textContent = unit ? words.format((seconds > 0 ? Math.round : Math.trunc)(seconds / size), unit) : 'now';
-      time.title = date.toLocaleString();
+      time.textContent = unit ? words.format((seconds > 0 ? Math.round : Math.trunc)(seconds / size), unit) : t('now');
+      time.title = date.toLocaleString(locale);
     }
   }
 
@@ -215,7 +221,7 @@
       await navigator.clipboard.writeText(button.dataset.copy);
       button.classList.add('copied');
     } catch {
-      prompt('Copy this text:', button.dataset.copy);
+      prompt(t('Copy this text:'), button.dataset.copy);
     }
   }
 

@@ -10,35 +10,36 @@ internal static class ConnectionsPage
     private const string Bearer = $"Bearer {SecretUse.Placeholder}";
 
     /// <summary>The places of a secret in a request. A field of the form names those that need it.</summary>
-    private static readonly (string Value, string Text)[] Places =
-    [
-        ("bearer", "As a bearer token"),
-        ("header", "In a header"),
-        ("basic", "As the password of Basic authentication"),
-        ("query", "In a query parameter"),
-        ("segment", "In the path"),
-        ("oauth", "As an OAuth client secret"),
-    ];
+    private static (string Value, string Text)[] Places =>
+        [
+            ("bearer", T("As a bearer token")),
+            ("header", T("In a header")),
+            ("basic", T("As the password of Basic authentication")),
+            ("query", T("In a query parameter")),
+            ("segment", T("In the path")),
+            ("oauth", T("As an OAuth client secret")),
+        ];
 
     public static async Task<Html> RenderAsync(Visit visit)
     {
         IReadOnlyList<SecretDescription> secrets = await visit.Client.Secrets.ListAsync(visit.Cancellation);
         Grants grants = await visit.Client.GetGrantsAsync(visit.Cancellation);
+        Html example = $"""<code>http.get(url, secret="crm")</code>""";
+        Html aboutSecrets = H(
+            $"Tokens and passwords for other services. A script names one, as in {example}. "
+                + $"Nobody can read its value again."
+        );
+        string aboutHosts = T("A request to any other host fails. Ask your administrator to allow one.");
         Html content = $"""
-            <h1>Connections</h1>{Outcome}
-            <div class="heading"><h2>Secrets</h2>
-              <p class="muted">Tokens and passwords for other services. A script names one, as in
-              <code>http.get(url, secret="crm")</code>. Nobody can read its value again.</p></div>
+            <h1>{T("Connections")}</h1>{Outcome}{Heading(T("Secrets"), aboutSecrets)}
             <section class="card" id="secrets"><div>{SecretList(visit, secrets)}</div>
               {SecretForm(visit, secrets.FirstOrDefault(one => one.Name == visit.Text("secret")))}</section>
-            <div class="heading"><h2>Webhooks</h2>
-              <p class="muted">Addresses at which other services send you events.</p></div>
+            {Heading(T("Webhooks"), T("Addresses at which other services send you events."))}
             {await WebhooksView.RenderAsync(visit)}
-            <div class="heading"><h2>Hosts that scripts can reach</h2>
-              <p class="muted">A request to any other host fails. Ask your administrator to allow one.</p></div>
+            {Heading(T("Hosts that scripts can reach"), aboutHosts)}
             <section class="card" id="hosts">{Hosts(grants)}</section>
             """;
-        return Layout.Render(visit, "Connections", "connections", content, isLive: true);
+        return Layout.Render(visit, T("Connections"), "connections", content, isLive: true);
     }
 
     public static async Task<Html> SetSecretAsync(Visit visit)
@@ -74,7 +75,7 @@ internal static class ConnectionsPage
         };
         await visit.Client.Secrets.SetAsync(name, visit.Field("value").Trim(), use, visit.Cancellation);
         return Done(
-            $"""The secret is saved. Scripts can pass <code>secret="{name}"</code> in requests to {use.Host}."""
+            H($"""The secret is saved. Scripts can pass <code>secret="{name}"</code> in requests to {use.Host}.""")
         );
 
         string? FieldOf(string wanted) => place == wanted ? visit.Field(wanted).Trim() : null;
@@ -83,7 +84,7 @@ internal static class ConnectionsPage
     public static async Task<Html> DeleteSecretAsync(Visit visit)
     {
         await visit.Client.Secrets.DeleteAsync(visit.Name, visit.Cancellation);
-        return Done($"The secret {visit.Name} was deleted.");
+        return Done(H($"The secret {visit.Name} was deleted."));
     }
 
     /// <summary>A field that is shown while the form's choice is one of some values, separated by spaces.</summary>
@@ -109,11 +110,11 @@ internal static class ConnectionsPage
 
     public static Html NameField(string name, string? value, string placeholder) =>
         TextField(
-            "Name",
+            T("Name"),
             name,
             placeholder,
             $"""
-            required pattern="[A-Za-z0-9._\-]+" maxlength="64" title="Letters, digits, and . _ -"
+            required pattern="[A-Za-z0-9._\-]+" maxlength="64" title="{T("Letters, digits, and . _ -")}"
               value="{value}" {When(value is not null, $"readonly")}
             """
         );
@@ -131,23 +132,23 @@ internal static class ConnectionsPage
     {
         Html rows = Each(secrets, secret =>
         {
-            string question = $"Delete the secret {secret.Name}? Requests that name it will fail.";
+            string question = T($"Delete the secret {secret.Name}? Requests that name it will fail.");
             Html buttons = When(
                 visit.Can(IridiumRoles.Deploy),
                 $"""
-                {LinkButton(visit.Link("connections", ("secret", secret.Name)), "Change", "small")}
-                {Button(visit.Link("delete-secret", ("name", secret.Name)), "Delete", question, "small danger")}
+                {LinkButton(visit.Link("connections", ("secret", secret.Name)), T("Change"), "small")}
+                {Button(visit.Link("delete-secret", ("name", secret.Name)), T("Delete"), question, "small danger")}
                 """
             );
+            string target = $"{secret.Use.Host} {string.Join(", ", secret.Use.Paths ?? [])}";
             string place = Places.First(one => one.Value == PlaceOf(secret.Use)).Text;
             return $"""
                 <li data-path="{secret.Name}"><div class="grow"><strong>{secret.Name}</strong>
-                  <div class="muted">{place}, to {secret.Use.Host} {string.Join(", ", secret.Use.Paths ?? [])}
-                    · set {Time(secret.UpdatedAt)}</div></div>
+                  <div class="muted">{H($"{place}, to {target} · set {Time(secret.UpdatedAt)}")}</div></div>
                   {buttons}</li>
                 """;
         });
-        return rows.IsEmpty ? Empty($"You have no secrets.") : $"""<ul class="list">{rows}</ul>""";
+        return rows.IsEmpty ? Empty(H($"You have no secrets.")) : $"""<ul class="list">{rows}</ul>""";
     }
 
     private static string PlaceOf(SecretUse use) =>
@@ -166,37 +167,39 @@ internal static class ConnectionsPage
         if (!visit.Can(IridiumRoles.Deploy))
             return None;
         if (visit.Client.Context.Options.Secrets.Keys.Length == 0)
-            return $"""<footer class="muted">Secrets are not enabled here. Ask your administrator.</footer>""";
+            return $"""<footer class="muted">{T("Secrets are not enabled here. Ask your administrator.")}</footer>""";
         SecretUse? use = changed?.Use;
         Html paths = $"""value="{string.Join(", ", use?.Paths ?? [])}" """;
         Html fields = $"""
             {NameField("secret", changed?.Name, "crm")}
-            <label class="grow">{(changed is null ? "Value" : "New value")}
+            <label class="grow">{(changed is null ? T("Value") : T("New value"))}
               <input name="value" type="password" required minlength="8" autocomplete="new-password"
                 {When(changed is not null, $"autofocus")}></label>
-            {TextField("Sent only to this host", "host", "api.example.com", $"""required value="{use?.Host}" """)}
-            {Choice("How it is sent", "place", Places, use is null ? null : PlaceOf(use))}
-            {FieldFor("header", "Header", "header", use?.Header, "X-Api-Token")}
-            {FieldFor("header", "Its text, if more than the value", "template", use?.Template, "Token {value}")}
-            {FieldFor("basic", "User name", "basic", use?.Basic)}
-            {FieldFor("query", "Parameter", "query", use?.Query, "token")}
-            {FieldFor("segment", "Start of the path", "segment", use?.Segment, "/bot{value}")}
-            {FieldFor("oauth", "Token address", "token-url", use?.OAuth?.TokenUrl, "https://example.com/oauth/token")}
-            {FieldFor("oauth", "Client id", "client", use?.OAuth?.ClientId)}
-            {FieldFor("oauth", "Scopes (optional)", "scope", use?.OAuth?.Scope)}
-            {FieldFor("oauth", "Audience (optional)", "audience", use?.OAuth?.Audience)}
-            {TextField("Only these paths (optional)", "paths", "/v1/contacts", paths)}
+            {TextField(T("Sent only to this host"), "host", "api.example.com", $"""required value="{use?.Host}" """)}
+            {Choice(T("How it is sent"), "place", Places, use is null ? null : PlaceOf(use))}
+            {FieldFor("header", T("Header"), "header", use?.Header, "X-Api-Token")}
+            {FieldFor("header", T("Its text, if more than the value"), "template", use?.Template, "Token {value}")}
+            {FieldFor("basic", T("User name"), "basic", use?.Basic)}
+            {FieldFor("query", T("Parameter"), "query", use?.Query, "token")}
+            {FieldFor("segment", T("Start of the path"), "segment", use?.Segment, "/bot{value}")}
+            {FieldFor("oauth", T("Token address"), "token-url", use?.OAuth?.TokenUrl, "https://example.com/token")}
+            {FieldFor("oauth", T("Client id"), "client", use?.OAuth?.ClientId)}
+            {FieldFor("oauth", T("Scopes (optional)"), "scope", use?.OAuth?.Scope)}
+            {FieldFor("oauth", T("Audience (optional)"), "audience", use?.OAuth?.Audience)}
+            {TextField(T("Only these paths (optional)"), "paths", "/v1/contacts", paths)}
             """;
-        string title = changed is null ? "Add a secret" : $"Change {changed.Name}";
-        return FoldedForm(visit.Link("set-secret"), title, isOpen: changed is not null, fields, "Save the secret");
+        string title = changed is null ? T("Add a secret") : T($"Change {changed.Name}");
+        return FoldedForm(visit.Link("set-secret"), title, isOpen: changed is not null, fields, T("Save the secret"));
     }
 
     private static Html Hosts(Grants grants)
     {
         string[] hosts = [.. grants.HttpHosts ?? [], .. grants.PrivateHosts ?? []];
-        Html chips = Each(hosts, host => $"""<span class="chip">{(host == "*" ? "Any public host" : host)}</span>""");
+        Html chips = Each(hosts, host =>
+            $"""<span class="chip">{(host == "*" ? T("Any public host") : host)}</span>"""
+        );
         return hosts.Length == 0
-            ? Empty($"Scripts cannot send requests to any host.")
+            ? Empty(H($"Scripts cannot send requests to any host."))
             : $"""<div class="chips">{chips}</div>""";
     }
 }

@@ -24,30 +24,30 @@ internal static class ErrorPage
             return problem;
         if (status == StatusCodes.Status401Unauthorized && options.AllowsTokenSignIn)
             return SignInForm(context, options);
-        string title = status == StatusCodes.Status404NotFound ? "Not found" : "This page cannot be shown";
-        Html home = Parts.LinkButton(visit?.Link("") ?? "./", "Go to the start");
+        string title = status == StatusCodes.Status404NotFound ? T("Not found") : T("This page cannot be shown");
+        Html home = Parts.LinkButton(visit?.Link("") ?? "./", T("Go to the start"));
         Html content = $"""<div class="card centered"><h1>{title}</h1>{problem} {home}</div>""";
-        return Layout.Render(options, visit, "Error", null, content, isLive: status >= 500);
+        return Layout.Render(options, visit, T("Error"), null, content, isLive: status >= 500);
     }
 
     private static Html SignInForm(HttpContext context, IridiumDashboardOptions options)
     {
         Html form = $"""
             <form class="card centered" method="post" action="sign-in" data-reload>
-            <h1>Sign in</h1>
+            <h1>{T("Sign in")}</h1>
             <p class="muted">{HintOf(options)}</p>
-            {(TokenSignIn.IsSignedIn(context) ? Parts.Problem("The token is invalid, revoked or expired.") : None)}
-            <label>Token <input name="token" type="password" required autofocus autocomplete="off"></label>
-            <button class="primary">Sign in</button>
+            {(TokenSignIn.IsSignedIn(context) ? Parts.Problem(T("The token is invalid, revoked or expired.")) : None)}
+            <label>{T("Token")} <input name="token" type="password" required autofocus autocomplete="off"></label>
+            <button class="primary">{T("Sign in")}</button>
             </form>
             """;
-        return Layout.Render(options, null, "Sign in", "", form);
+        return Layout.Render(options, null, T("Sign in"), "", form);
     }
 
     /// <summary>A product's customers get their tokens from that product.</summary>
     private static Html HintOf(IridiumDashboardOptions options) =>
         options.ProductName is { } product
-            ? (Html)$"Paste your access token for {product}."
+            ? H($"Paste your access token for {product}.")
             : $"""
                 Paste a token with the role <code>read</code>.
                 An administrator creates one with <code>iridium token create</code>.

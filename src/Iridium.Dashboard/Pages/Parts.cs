@@ -62,12 +62,21 @@ internal static class Parts
     public static Html Breadcrumb(Visit visit, string list, string listTitle, string item) =>
         $"""<span class="muted wide"><a class="muted" href="{visit.Link(list)}">{listTitle}</a> / </span>{item}""";
 
+    /// <summary>The heading of a part of a page, with what that is for.</summary>
+    public static Html Heading(string title, object about) =>
+        $"""<div class="heading"><h2>{title}</h2>{Remark(about)}</div>""";
+
     public static Html Anchor(string link, string text) => $"""<a href="{link}">{text}</a>""";
 
     public static Html LinkButton(string link, string text, string style = "") =>
         $"""<a class="{$"button {style}".TrimEnd()}" href="{link}">{text}</a>""";
 
+    /// <summary>A message of Python or of the service, which is English on any page.</summary>
+    public static Html English(string? text) => $"""<span lang="en">{text}</span>""";
+
     public static Html Muted(string? text) => $"""<span class="muted">{text}</span>""";
+
+    public static Html Remark(object text) => $"""<p class="muted">{text}</p>""";
 
     /// <summary>A number of failures, which stands out unless it is zero.</summary>
     public static Html ErrorCount(long count) => $"""<span class="{(count > 0 ? "error" : "")}">{count:N0}</span>""";
@@ -100,9 +109,12 @@ internal static class Parts
 
     public static Html Status(ProgramStatus status) => Badge($"{status}", ToneOf(status));
 
+    /// <summary>Translates a member's name. The list of texts has those of each type that comes here.</summary>
+    public static string NameOf(Enum member) => Translate($"{member}");
+
     public static Html Status(RunStatus status) =>
         Badge(
-            $"{status}",
+            NameOf(status),
             status switch
             {
                 RunStatus.Succeeded => "good",
@@ -139,7 +151,7 @@ internal static class Parts
         string[] parts = program.Split('/', 2);
         title ??= parts[0];
         return parts is [_, var subject] && !EventNames.IsOwnKey(subject)
-            ? $"{title} for {Invisible.Escape(subject)}"
+            ? T($"{title} for {Invisible.Escape(subject)}")
             : title;
     }
 
@@ -174,7 +186,7 @@ internal static class Parts
     public static Html Question(string title, Html text, Html buttons) =>
         $"""
             <h2>{title}</h2>{text}
-            <div class="row end"><form method="dialog"><button>Cancel</button></form>{buttons}</div>
+            <div class="row end"><form method="dialog"><button>{T("Cancel")}</button></form>{buttons}</div>
             """;
 
     /// <summary>Where the console shows the outcome of a button. It stays in view on a long page.</summary>
@@ -196,15 +208,15 @@ internal static class Parts
             """;
 
     public static Html NoteField(string placeholder) =>
-        TextField("Note", "note", placeholder, $"maxlength=\"{DeployOptions.MaxNoteLength}\"");
+        TextField(T("Note"), "note", placeholder, $"maxlength=\"{DeployOptions.MaxNoteLength}\"");
 
     /// <summary>Links to the first and the next page of a list.</summary>
     /// <param name="next">The parameter's value for the next page; null if this is the last.</param>
     public static Html Pager(Visit visit, string parameter, object? next)
     {
-        Html first = visit.Text(parameter) is null ? None : LinkButton(visit.LinkWith(), "First page");
+        Html first = visit.Text(parameter) is null ? None : LinkButton(visit.LinkWith(), T("First page"));
         string link = visit.LinkWith((parameter, next));
-        Html more = When(next is not null, $"""<a class="button" rel="next" href="{link}">Next page</a>""");
+        Html more = When(next is not null, $"""<a class="button" rel="next" href="{link}">{T("Next page")}</a>""");
         return $"""<div class="row end pager">{first} {more}</div>""";
     }
 
@@ -230,11 +242,11 @@ internal static class Parts
 
     /// <param name="link">The page without this filter.</param>
     public static Html FilterChip(string link, string text) =>
-        $"""<a class="chip" aria-current="true" href="{link}" title="Remove this filter">{text} ×</a>""";
+        $"""<a class="chip" aria-current="true" href="{link}" title="{T("Remove this filter")}">{text} ×</a>""";
 
     public static Html ScopeChip(Visit visit) =>
         (visit.Text("program") ?? visit.Text("deployment")) is { } scope
-            ? FilterChip(visit.Link(visit.Path), $"Of {scope}")
+            ? FilterChip(visit.Link(visit.Path), T($"Of {scope}"))
             : None;
 
     /// <summary>The script rewrites the text as a distance from now.</summary>
@@ -264,20 +276,34 @@ internal static class Parts
     public static string Duration(TimeSpan time) =>
         time switch
         {
-            { TotalMilliseconds: < 1 } => "<1 ms",
-            { TotalSeconds: < 1 } => Format($"{time.TotalMilliseconds:0} ms"),
-            { TotalMinutes: < 2 } => Format($"{time.TotalSeconds:0.#} s"),
-            { TotalHours: < 2 } => Format($"{time.TotalMinutes:0} min"),
-            { TotalDays: < 2 } => Format($"{time.TotalHours:0.#} h"),
-            _ => Format($"{time.TotalDays:0.#} days"),
+            { TotalMilliseconds: < 1 } => T("<1 ms"),
+            { TotalSeconds: < 1 } => T($"{time.TotalMilliseconds:0} ms"),
+            { TotalMinutes: < 2 } => T($"{time.TotalSeconds:0.#} s"),
+            { TotalHours: < 2 } => T($"{time.TotalMinutes:0} min"),
+            { TotalDays: < 2 } => T($"{time.TotalHours:0.#} h"),
+            _ => T($"{time.TotalDays:0.#} days"),
+        };
+
+    /// <summary>Says a length of time in its two largest units, such as "1 day 12 hours".</summary>
+    public static string InWords(TimeSpan time) =>
+        time switch
+        {
+            { Days: > 0, Hours: > 0 } => T($"{time.Days:# day|# days} {time.Hours:# hour|# hours}"),
+            { Days: > 0 } => T($"{time.Days:# day|# days}"),
+            { Hours: > 0, Minutes: > 0 } => T($"{time.Hours:# hour|# hours} {time.Minutes:# minute|# minutes}"),
+            { Hours: > 0 } => T($"{time.Hours:# hour|# hours}"),
+            { Minutes: > 0, Seconds: > 0 } => T($"{time.Minutes:# minute|# minutes} {time.Seconds:# second|# seconds}"),
+            { Minutes: > 0 } => T($"{time.Minutes:# minute|# minutes}"),
+            { Seconds: > 0 } => T($"{time.Seconds:# second|# seconds}"),
+            _ => Duration(time),
         };
 
     public static string Bytes(long bytes) =>
         bytes switch
         {
-            < 1 << 20 => Format($"{bytes / 1024.0:0} KiB"),
-            < 1 << 30 => Format($"{bytes / 1048576.0:0.#} MiB"),
-            _ => Format($"{bytes / 1073741824.0:0.#} GiB"),
+            < 1 << 20 => T($"{bytes / 1024.0:0} KiB"),
+            < 1 << 30 => T($"{bytes / 1048576.0:0.#} MiB"),
+            _ => T($"{bytes / 1073741824.0:0.#} GiB"),
         };
 
     public static string Format(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);

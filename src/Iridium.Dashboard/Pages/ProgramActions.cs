@@ -191,7 +191,7 @@ internal static class ProgramActions
     public static async Task<Html> DismissAsync(Visit visit)
     {
         await visit.Program.DismissFailuresAsync(visit.Cancellation);
-        return Done($"The failures were dismissed.");
+        return Done(H($"The failures were dismissed."));
     }
 
     public static async Task<Html> CancelAsync(Visit visit)

@@ -54,7 +54,7 @@ internal sealed record VariablesView(
             next < page.Total,
             $"""
             <li><button class="link"
-              data-more="{PartLink(query.Path, next)}">Show more ({page.Total - next:N0} left)</button></li>
+              data-more="{PartLink(query.Path, next)}">{T($"Show more ({page.Total - next:N0} left)")}</button></li>
             """
         );
         return $"{Each(page.Variables, Item)}{none}{more}";
@@ -80,8 +80,8 @@ internal sealed record VariablesView(
         Html clock = When(
             Program is not { IsDurable: false } && TaskId is null,
             $"""
-            <a class="rewind" href="{rewind}" title="Run back to its last change"
-              aria-label="Run back to the last change of {variable.Path}">{Icon(RewindIcon)}</a>
+            <a class="rewind" href="{rewind}" title="{T("Run back to its last change")}"
+              aria-label="{T($"Run back to the last change of {variable.Path}")}">{Icon(RewindIcon)}</a>
             """
         );
         return $"""<li data-path="{variable.Path}">{node} {clock}</li>""";

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.IO.Compression;
 using System.Text;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using Microsoft.Net.Http.Headers;
 
@@ -23,6 +24,13 @@ internal static partial class Assets
     private static readonly FrozenDictionary<string, Lazy<byte[]>> Compressed = typeof(Assets)
         .Assembly.GetManifestResourceNames()
         .ToFrozenDictionary(file => file, file => new Lazy<byte[]>(() => Compress(file)));
+
+    /// <summary>The texts that the scripts pass to their function <c>t</c>.</summary>
+    public static string[] Texts => field ??= [.. TextsOf("dashboard.js").Union(TextsOf("editor.js"))];
+
+    /// <summary>Returns the request's translations of those as JSON.</summary>
+    public static string TranslateTexts() =>
+        JsonSerializer.Serialize(Texts.Where(text => Translate(text) != text).ToDictionary(text => text, Translate));
 
     /// <remarks>The version is a folder, because Monaco finds its files by relative paths.</remarks>
     public static string Link(string file) => $"assets/{Version}/{file}";
@@ -83,6 +91,15 @@ internal static partial class Assets
 
     private static bool AcceptsGzip(HttpRequest request) =>
         request.GetTypedHeaders().AcceptEncoding.Any(encoding => encoding.Value == "gzip" && encoding.Quality != 0);
+
+    private static IEnumerable<string> TextsOf(string script)
+    {
+        using var reader = new StreamReader(Open(script));
+        return TranslatedText().Matches(reader.ReadToEnd()).Select(found => found.Value);
+    }
+
+    [GeneratedRegex(@"(?<=\bt\(')[^']+")]
+    private static partial Regex TranslatedText();
 
     private static Stream Open(string resource)
     {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Runtime.CompilerServices;
+using System.Text.RegularExpressions;
 
 namespace Iridium.Dashboard.Web;
 
@@ -13,7 +14,7 @@ namespace Iridium.Dashboard.Web;
 /// quotes. A conditional with two interpolated strings is a string, so one of them needs a cast.
 /// </remarks>
 [InterpolatedStringHandler]
-internal sealed class Html
+internal sealed partial class Html
 {
     /// <summary>
     /// Strings and other markup. Nesting copies nothing, so a large text is copied once however deep it is in its page.
@@ -31,6 +32,13 @@ internal sealed class Html
     public static Html None { get; } = $"";
 
     public bool IsEmpty => _length == 0;
+
+    /// <summary>The tags that a translation can have. It is not trusted with any other markup.</summary>
+    [GeneratedRegex("&lt;(/?(?:b|strong|code))&gt;")]
+    private static partial Regex EncodedTag { get; }
+
+    /// <summary>Translates a text that has emphasis, or values that are markup.</summary>
+    public static Html H(Sentence text) => Each(text.Fill(WithTags), piece => $"{piece}");
 
     public static Html When(bool condition, [InterpolatedStringHandlerArgument(nameof(condition))] Html markup) =>
         condition ? markup : None;
@@ -60,10 +68,19 @@ internal sealed class Html
 
     public override string ToString() => string.Create(_length, this, static (text, markup) => markup.CopyTo(text));
 
+    private static Html WithTags(string words)
+    {
+        Html markup = $"";
+        markup.AppendLiteral(EncodedTag.Replace(WebUtility.HtmlEncode(words), "<$1>"));
+        return markup;
+    }
+
+    /// <remarks>Only a count is for the reader. Any other number can be a coordinate, or a field's value.</remarks>
     private static string TextOf<T>(T value, string? format) =>
         value switch
         {
             bool truth => truth ? "true" : "false",
+            IFormattable count when format == "N0" => count.ToString(format, Culture),
             IFormattable formattable => formattable.ToString(format, CultureInfo.InvariantCulture),
             _ => value?.ToString() ?? "",
         };

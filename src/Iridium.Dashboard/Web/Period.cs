@@ -59,7 +59,7 @@ internal sealed record Period(string Text, string? Name, DateTimeOffset Since, D
 
     /// <summary>The script rewrites the text in the browser's time zone.</summary>
     public static Html Clock(DateTimeOffset time) =>
-        $"""<time data-clock datetime="{time.UtcDateTime:O}">{time.UtcDateTime:MMM d, HH:mm} UTC</time>""";
+        $"""<time data-clock datetime="{time.UtcDateTime:O}">{T($"{time.UtcDateTime:MMM d, HH:mm} UTC")}</time>""";
 
     /// <summary>Adds up counts in the period's intervals.</summary>
     public double[] Distribute(IEnumerable<FailureCount> counts)

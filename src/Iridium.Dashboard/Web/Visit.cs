@@ -47,7 +47,7 @@ internal sealed record Visit(
 
     /// <summary>The program or deployment that the request is about.</summary>
     public string Name =>
-        Text("name") ?? throw new BadHttpRequestException("The address lacks a name. Start from a list.");
+        Text("name") ?? throw new BadHttpRequestException(T("The address lacks a name. Start from a list."));
 
     /// <summary>The named program, or with <c>node</c> the unnamed script, that the request is about.</summary>
     public ProgramHandle Program =>

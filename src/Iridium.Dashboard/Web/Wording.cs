@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using Iridium.Actors.Features.Events;
 using Iridium.Palladium;
 
 namespace Iridium.Dashboard.Web;
@@ -55,7 +56,9 @@ internal sealed partial class Wording(bool isForOperator, bool isForConsole = fa
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant
     );
 
-    private const string Unavailable = "The service cannot do this at the moment. Try again, or contact support.";
+    private static string Unavailable => T("The service cannot do this at the moment. Try again, or contact support.");
+
+    private static string Late => T("The request did not complete in time. A change may still take effect.");
 
     public bool IsForConsole => isForConsole;
 
@@ -66,12 +69,13 @@ internal sealed partial class Wording(bool isForOperator, bool isForConsole = fa
     public string Of(Exception failure) =>
         failure switch
         {
-            OperationCanceledException => "The request did not complete in time. A change may still take effect.",
-            DeploymentRejectedException { Plan: not null } =>
-                "Nothing was deployed, because the plan has found a problem. Choose Show the plan to see it.",
+            OperationCanceledException => Late,
+            DeploymentRejectedException { Plan: not null } => T(
+                "Nothing was deployed, because the plan has found a problem. Choose Show the plan to see it."
+            ),
             ArgumentException => OfService(failure.Message.Split(" (Parameter '")[0]),
             _ when isForOperator => failure.Message,
-            BadHttpRequestException { StatusCode: StatusCodes.Status401Unauthorized } => "Sign in to continue.",
+            BadHttpRequestException { StatusCode: StatusCodes.Status401Unauthorized } => T("Sign in to continue."),
             PythonException => Of(failure.Message),
             BadHttpRequestException
             or DeploymentRejectedException
@@ -81,16 +85,17 @@ internal sealed partial class Wording(bool isForOperator, bool isForConsole = fa
             or JobNotFoundException
             or PendingCallNotFoundException
             or PendingCallClosedException => OfService(failure.Message),
-            IridiumTimeoutException => "The request did not complete in time. A change may still take effect.",
-            QuotaExceededException => "A limit of your account has been reached. Contact support.",
-            PayloadTooLargeException => "The request is too large.",
-            ProgramEndedException => OfService("The program has ended."),
-            ProgramRejectedException => "This is not possible at present. Nothing was changed.",
-            ProgramSuspendedException when isForConsole => "The automation is not running. Turn it on, and try again.",
-            ProgramSuspendedException or ProgramFaultedException => OfService(
-                "The program is suspended. Contact support."
+            IridiumTimeoutException => Late,
+            QuotaExceededException => T("A limit of your account has been reached. Contact support."),
+            PayloadTooLargeException => T("The request is too large."),
+            ProgramEndedException => isForConsole ? T("The automation has ended.") : "The program has ended.",
+            ProgramRejectedException => T("This is not possible at present. Nothing was changed."),
+            ProgramSuspendedException when isForConsole => T(
+                "The automation is not running. Turn it on, and try again."
             ),
-            TenantSuspendedException => "Your account is suspended. Contact support.",
+            ProgramFaultedException when isForConsole => T("The automation is suspended. Contact support."),
+            ProgramSuspendedException or ProgramFaultedException => "The program is suspended. Contact support.",
+            TenantSuspendedException => T("Your account is suspended. Contact support."),
             _ => Unavailable,
         };
 
@@ -103,10 +108,19 @@ internal sealed partial class Wording(bool isForOperator, bool isForConsole = fa
 
     /// <summary>Words why a run is queued. A customer reads only reasons about its own code or account.</summary>
     public string OfQueued(string reason) =>
-        reason.StartsWith("The deployment '", StringComparison.Ordinal) && reason.Contains("' is paused.")
-            ? "the automation is paused"
-        : isForOperator || OwnObstacle().IsMatch(reason) ? OfService(reason)
-        : "the service cannot deliver it at the moment";
+        reason switch
+        {
+            _ when reason.StartsWith("The deployment '", StringComparison.Ordinal) && reason.Contains("' is paused.") =>
+                T("the automation is paused"),
+            QueuedReason.OnItsWay => T("it is being delivered"),
+            QueuedReason.Behind when isForConsole => T("an earlier event must be handled first"),
+            _ when reason.Split(" has failed; ") is [var handler, "retry or dismiss that failure"] => T(
+                $"{handler} has failed; retry or dismiss that failure"
+            ),
+            _ when isForConsole && SuspendedTenant().IsMatch(reason) => T("your account is suspended"),
+            _ when isForOperator || OwnObstacle().IsMatch(reason) => OfService(reason),
+            _ => T("the service cannot deliver it at the moment"),
+        };
 
     /// <summary>Words a text that has no kind, such as a traceback, a line of output or a job's outcome.</summary>
     /// <remarks>
@@ -114,7 +128,9 @@ internal sealed partial class Wording(bool isForOperator, bool isForConsole = fa
     /// so each clause that names a command or a setting is left out.
     /// </remarks>
     public string Of(string? text) =>
-        isForConsole ? WithoutAdvice(LimitOfRun().Replace(text ?? "", PlainLimit)) : WithoutAdvice(text);
+        WithoutAdvice(
+            isForConsole ? Request().Replace(LimitOfRun().Replace(text ?? "", PlainLimit), PlainRequest) : text
+        );
 
     /// <summary>
     /// Words a text that the service has written, which quotes the customer's own words if it has any.
@@ -122,14 +138,29 @@ internal sealed partial class Wording(bool isForOperator, bool isForConsole = fa
     /// <remarks>
     /// What a script prints or raises must not come here: its <c>KeyError</c> may be about a "program".
     /// </remarks>
-    public string OfService(string? text) => isForConsole ? Terms.Replace(Of(text), Translate) : Of(text);
+    public string OfService(string? text) => isForConsole ? Terms.Replace(Of(text), PlainTerm) : Of(text);
+
+    /// <summary>Names a request as in "POST api.example.com/orders". A password or a query could be a secret.</summary>
+    public static string RequestTo(string method, string url) =>
+        $"{method.ToUpperInvariant()} {AroundPlace().Replace(url, "")}";
+
+    /// <summary>Returns the status in the result of a call that is a request; otherwise null.</summary>
+    public static string? StatusOf(string call, string result) =>
+        Request().Match(call) is { Success: true, Index: 0 } && Status().Match(result) is { Success: true } status
+            ? status.Value
+            : null;
 
     private static string PlainLimit(Match limit) =>
         limit.Groups["unit"].Success ? "steps"
         : limit.Groups["retry"].Success ? "This run"
         : "";
 
-    private static string Translate(Match found)
+    private static string PlainRequest(Match call) =>
+        call.Groups["method"].Success
+            ? RequestTo(call.Groups["method"].Value, call.Groups["url"].Value)
+            : "http.request";
+
+    private static string PlainTerm(Match found)
     {
         string? plain = Array
             .Find(Vocabulary, row => row.Term.Equals(found.Value, StringComparison.OrdinalIgnoreCase))
@@ -163,6 +194,19 @@ internal sealed partial class Wording(bool isForOperator, bool isForConsole = fa
         @"(?<=more than [\d,]+ )(?<unit>fuel)| \(the tenant's max-[a-z-]+\)|(?<retry>^'[^']+'(?= cannot be retried))"
     )]
     private static partial Regex LimitOfRun();
+
+    /// <summary>The host call behind every HTTP library, up to its last parenthesis before the next one.</summary>
+    [GeneratedRegex("""\b_http\.send\b(\('(?<method>[^']*)', ['"](?<url>(?>[^'"]*))((?!_http\.send).)*\))?""")]
+    private static partial Regex Request();
+
+    [GeneratedRegex(@"(?<=\bstatus\W{1,3})[0-9]{3}")]
+    private static partial Regex Status();
+
+    [GeneratedRegex("^https?://([^/?#]*@)?|[?#].*", RegexOptions.IgnoreCase)]
+    private static partial Regex AroundPlace();
+
+    [GeneratedRegex(@"^(its tenant|tenant \S+) is suspended")]
+    private static partial Regex SuspendedTenant();
 
     [GeneratedRegex(@"^(\w+\(\) |its top-level |it is (being|behind|ending))| is suspended|\(MaxStoredBytes\)")]
     private static partial Regex OwnObstacle();

@@ -38,7 +38,7 @@ public sealed class AutomationsBrowserTests(BillingHost host) : IClassFixture<Bi
         await tab.Page.TypeAsync("textarea", "ada@example.com\n");
         await tab.ReviewAsync("recipe-list");
         await tab.FollowAsync("button", "Turn on");
-        await tab.ShowsAsync("[data-path=digest]", "Monday to Friday at 09:00");
+        await tab.ShowsAsync("[data-path=digest]", "Monday to Friday at 09:00, Berlin time");
         await tab.ReviewAsync("automations-recipes");
         await tab.FollowAsync("[data-path=digest] a", "Edit the code");
         await tab.ShowsAsync(".notice", "no longer gets the recipe's updates");

@@ -27,22 +27,26 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
     /// <summary>Gives context on each side of the position without listing the whole timeline.</summary>
     private const int NearbyCalls = 4;
 
-    private static readonly (string Command, string Title, string Key, string Icon)[] Commands =
-    [
-        ("reverse", "Run back", "R", "M5 5v14M19 5l-10 7 10 7z"),
-        ("previous", "Back over", "ArrowUp", "M20 16a8 8 0 0 0-15-4M4 6v6h6M12 18v.01"),
-        ("back", "Step back", "ArrowLeft", "M19 12H5m6-6-6 6 6 6"),
-        ("step", "Step into", "ArrowRight", "M5 12h14m-6-6 6 6-6 6"),
-        ("next", "Step over", "ArrowDown", "M4 16a8 8 0 0 1 15-4m1-6v6h-6M12 18v.01"),
-        ("out", "Step out", "O", "M12 15V4M7 9l5-5 5 5M12 20v.01"),
-        ("continue", "Continue", "C", "M19 5v14M5 5l10 7-10 7z"),
-    ];
+    private static (string Command, string Title, string Key, string Icon)[] Commands =>
+        [
+            ("reverse", T("Run back"), "R", "M5 5v14M19 5l-10 7 10 7z"),
+            ("previous", T("Back over"), "ArrowUp", "M20 16a8 8 0 0 0-15-4M4 6v6h6M12 18v.01"),
+            ("back", T("Step back"), "ArrowLeft", "M19 12H5m6-6-6 6 6 6"),
+            ("step", T("Step into"), "ArrowRight", "M5 12h14m-6-6 6 6-6 6"),
+            ("next", T("Step over"), "ArrowDown", "M4 16a8 8 0 0 1 15-4m1-6v6h-6M12 18v.01"),
+            ("out", T("Step out"), "O", "M12 15V4M7 9l5-5 5 5M12 20v.01"),
+            ("continue", T("Continue"), "C", "M19 5v14M5 5l10 7-10 7z"),
+        ];
 
     /// <summary>Stands where a notice would, so that the source does not jump from one step to the next.</summary>
-    private static readonly Html Hint = $"""
-        <div class="notice muted">Press ← and → to step.
-          Choose a line's number for a breakpoint, or a variable's clock to find its last change.</div>
-        """;
+    private static Html Hint =>
+        Notice(
+            H(
+                $"Press ← and → to step. "
+                    + $"Choose a line's number for a breakpoint, or a variable's clock to find its last change."
+            ),
+            "muted"
+        );
 
     private readonly Breakpoint[] _breakpoints =
     [
@@ -59,13 +63,13 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
         long? needed = visit.Text("do") is "continue" or "failure" or "run"
             ? null
             : visit.Number("end") ?? visit.Number("at");
-        string name = program?.Id.Name ?? "a draft";
+        string name = program?.Id.Name ?? T("a draft");
         if (program is not null && visit.IsConsole)
             name = PlainName(name, await AutomationView.ReadTitleAsync(visit, name.Split('/')[0]));
         Html content = await visit.UseHistoryAsync(program, needed, history =>
             new DebuggerPage(visit, program, history) { Name = name }.Render()
         );
-        return Layout.Render(visit, $"Debug {name}", visit.IsConsole ? "activity" : "programs", content);
+        return Layout.Render(visit, T($"Debug {name}"), visit.IsConsole ? "activity" : "programs", content);
     }
 
     public static IEnumerable<(string Name, object? Value)> BreakpointsOf(Visit visit) =>
@@ -88,9 +92,9 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
         string place = Link(_breakpoints, ("frame", selected == 0 ? null : selected));
         visit.SetLocation(place);
         var variables = new VariablesView(visit, program, history.Position);
-        Html source = frame is null ? Card("Source", NoLine()) : Card($"{frame.File}:{frame.Line}", Source(frame));
+        Html source = frame is null ? Card(T("Source"), NoLine()) : Card($"{frame.File}:{frame.Line}", Source(frame));
         Html locals = frame is { IsTopLevel: false } ? Locals(variables, selected) : None;
-        Html globals = variables.Render(history.GetVariables(), "No variable has a value yet.");
+        Html globals = variables.Render(history.GetVariables(), T("No variable has a value yet."));
         return $"""
             {Heading(frame)}
             {Toolbar()}
@@ -99,9 +103,9 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
               <div>{source}
                 <div class="late">{Output()}</div></div>
               <div><div id="locals">{locals}</div>
-                <div id="globals">{Card(visit.IsConsole ? "Variables" : "Program variables", globals)}</div>
+                <div id="globals">{Card(visit.IsConsole ? T("Variables") : "Program variables", globals)}</div>
                 {CallStack(frames, selected)}
-                {Card(visit.IsConsole ? "Runs" : "Calls", Calls())}</div>
+                {Card(visit.IsConsole ? T("Runs") : "Calls", Calls())}</div>
             </div>
             """;
     }
@@ -109,7 +113,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
     private Html Heading(ProgramFrame? frame)
     {
         if (program is null)
-            return TitleBar("Debugger", Muted("A run of the draft. Nothing was changed or sent."), None);
+            return TitleBar(T("Debugger"), Muted(T("A run of the draft. Nothing was changed or sent.")), None);
         string parent = visit.Link(
             visit.IsConsole ? "automation" : "program",
             ("name", visit.IsConsole ? program.Deployment : program.Id.Name)
@@ -123,10 +127,10 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
         bool canEdit = visit.Can(IridiumRoles.Deploy) && program.Deployment.Length > 0;
         return $"""
             <div class="title">
-              <h1><a class="muted" href="{parent}">{Name}</a> <span class="muted">/</span> Debugger</h1>
-              <span class="muted">A copy on version {history.Version}.<span
-                class="wide"> Nothing is changed or sent.</span></span>
-              <div class="row end grow">{(canEdit ? LinkButton(editor, "Edit the code") : None)}</div></div>
+              <h1><a class="muted" href="{parent}">{Name}</a> <span class="muted">/</span> {T("Debugger")}</h1>
+              <span class="muted">{T($"A copy on version {history.Version}.")}<span
+                class="wide"> {T("Nothing is changed or sent.")}</span></span>
+              <div class="row end grow">{(canEdit ? LinkButton(editor, T("Edit the code")) : None)}</div></div>
             """;
     }
 
@@ -140,9 +144,9 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
                 """);
         string seek = visit.LinkInto("debug", program, [("do", "seek"), .. BreakpointsOf(visit)]);
         return $"""
-            <div class="card toolbar"><div class="row" role="group" aria-label="Steps">{buttons}</div>
+            <div class="card toolbar"><div class="row" role="group" aria-label="{T("Steps")}">{buttons}</div>
               <input class="grow" type="range" min="{history.Start}" max="{history.End}" value="{history.Position}"
-                aria-label="Position in the history" data-seek="{seek}"></div>
+                aria-label="{T("Position in the history")}" data-seek="{seek}"></div>
             """;
     }
 
@@ -151,20 +155,20 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
         if (history.Output.Length == 0)
             return None;
         string tail = visit.Wording.Of(history.Output[^Math.Min(history.Output.Length, 4000)..]);
-        return Card("Output so far", $"""<div class="output" tabindex="0"><pre>{tail}</pre></div>""");
+        return Card(T("Output so far"), $"""<div class="output" tabindex="0"><pre>{tail}</pre></div>""");
     }
 
     private Html Locals(VariablesView variables, int frame)
     {
         VariablesView view = variables with { Frame = frame };
-        Html tree = view.Render(history.GetVariables(frame: frame), "No local variable has a value yet.");
-        return Card("Local variables", tree);
+        Html tree = view.Render(history.GetVariables(frame: frame), T("No local variable has a value yet."));
+        return Card(T("Local variables"), tree);
     }
 
     private Html CallStack(ImmutableArray<ProgramFrame> frames, int selected)
     {
         Html rows = Each(frames.Take(MaxFrames).Index(), one => FrameRow(one.Index, one.Item, selected));
-        return frames.IsEmpty ? None : Card("Call stack", $"""<ol class="list">{rows}</ol>""");
+        return frames.IsEmpty ? None : Card(T("Call stack"), $"""<ol class="list">{rows}</ol>""");
     }
 
     /// <summary>Goes to the address's position, and performs its command.</summary>
@@ -194,9 +198,9 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
         };
         string? end =
             hasArrived ? null
-            : history.Position <= history.Start ? "This is the start of the retained history."
-            : history.Position >= history.End ? "This is the end of the history."
-            : "The search stopped here. Repeat the command to continue it.";
+            : history.Position <= history.Start ? T("This is the start of the retained history.")
+            : history.Position >= history.End ? T("This is the end of the history.")
+            : T("The search stopped here. Repeat the command to continue it.");
         // Between calls there is no line to show.
         if (history.Frames.IsEmpty)
             history.Step(StepKind.Into, history.Position >= history.End ? -1 : 1, token);
@@ -208,34 +212,43 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
         if (history.GetTimeline(visit.Cancellation).FirstOrDefault(isWanted) is not { } entry)
         {
             history.GoTo(at ?? history.End);
-            string wanted = visit.Text("do") == "run" ? "such run" : "failed call";
-            return When(at is null, Notice($"The retained history has no {wanted}."));
+            Html missing =
+                visit.Text("do") == "run"
+                    ? H($"The retained history has no such run.")
+                    : H($"The retained history has no failed call.");
+            return When(at is null, Notice(missing));
         }
         history.GoTo(entry, visit.Cancellation);
-        return When(
-            entry.Failure is not null,
-            $"""
-            <div class="notice bad"><strong>{visit.Wording.Of(entry.Failure!)}</strong>
-              <span class="muted">was raised by this line, in {Waterfall.TextOf(entry)}, {Time(entry.Failure!.Time)}.
-              To find where a value came from, use the clock next to its variable.</span></div>
-            """
+        if (entry.Failure is not { } failure)
+            return None;
+        Html text = H(
+            $"<strong>{visit.Wording.Of(failure)}</strong> was raised by this line, in {Waterfall.TextOf(entry)}, "
+                + $"{Time(failure.Time)}. To find where a value came from, use the clock next to its variable."
         );
+        return Notice(text, "bad");
     }
 
     private Html LastChange(string path)
     {
         if (history.RunBackToChange(path, visit.Count("frame"), visit.Cancellation) is not { } change)
-            return Notice($"No earlier change of <code>{path}</code> was found in the retained history.");
-        string cause = change.IsByLine ? "This line changes" : "An argument, an upgrade or a restore has set";
-        Html before = When(change.Before is not null, $"from <code>{change.Before}</code>");
-        Html after = $"to <code>{change.After ?? "nothing"}</code>";
-        return Notice($"{cause} <code>{change.Part ?? path}</code> {before} {after}.", "info");
+            return Notice(H($"No earlier change of <code>{path}</code> was found in the retained history."));
+        Html name = $"<code>{change.Part ?? path}</code>";
+        Html before = $"<code>{change.Before}</code>";
+        Html after = $"<code>{change.After ?? T("nothing")}</code>";
+        Html text = (change.IsByLine, change.Before) switch
+        {
+            (true, null) => H($"This line changes {name} to {after}."),
+            (true, _) => H($"This line changes {name} from {before} to {after}."),
+            (false, null) => H($"An argument, an upgrade or a restore has set {name} to {after}."),
+            _ => H($"An argument, an upgrade or a restore has set {name} from {before} to {after}."),
+        };
+        return Notice(text, "info");
     }
 
     private Html NoLine() =>
         history.Assembly is not null
-            ? Empty($"This is assembly. Step through it with !debug in the shell.")
-            : Empty($"No line is running at this position.");
+            ? Empty(H($"This is assembly. Step through it with !debug in the shell."))
+            : Empty(H($"No line is running at this position."));
 
     private Html Source(ProgramFrame frame)
     {
@@ -259,9 +272,10 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
             isSet ? _breakpoints.Except([here]) : [.. _breakpoints, here],
             ("frame", visit.Text("do") is null ? visit.Count("frame") : null)
         );
+        string label = isSet ? T($"Remove the breakpoint at line {number}") : T($"Set a breakpoint at line {number}");
         Html gutter = $"""
             <a class="number {(isSet ? "set" : "")}" data-soft href="{toggle}"
-              aria-label="{(isSet ? "Remove the" : "Set a")} breakpoint at line {number}"
+              aria-label="{label}"
               tabindex="{(isCurrent || isSet ? 0 : -1)}">{number}</a>
             """;
         string style = isCurrent ? "current" : "";

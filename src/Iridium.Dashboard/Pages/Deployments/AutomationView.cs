@@ -1,4 +1,3 @@
-using System.Globalization;
 using Iridium.Actors.Features.Hooks;
 using Iridium.Actors.Features.Runs;
 using static Iridium.Dashboard.Pages.Parts;
@@ -49,29 +48,29 @@ internal sealed record AutomationView(
             Badge(StateOf(automation.State), automation.State == DeploymentState.Paused ? "warn" : "")
         );
         Html lastRun = last is null
-            ? Muted("Never")
+            ? Muted(T("Never"))
             : $"""
                 <a href="{RunView.LinkTo(Visit, last)}">{Status(last.Run.Status)}</a>
                   {Time(last.Run.StartedAt)}
                 """;
         Html facts = $"""
-            {Fact("Runs", Triggers(automation.Triggers))}{Fact("Last run", lastRun)}
-            {Fact("Next run", NextRun(automation))}
+            {Fact(T("Runs"), Triggers(automation.Triggers))}{Fact(T("Last run"), lastRun)}
+            {Fact(T("Next run"), NextRun(automation))}
             {Waiting(name)}{await AsksAsync(automation)}
             """;
         bool hasSettings = isListed && !automation.Settings.IsEmpty;
         Html settings = When(hasSettings, $"""<div class="chips">{SettingsForm.Summary(automation.Settings)}</div>""");
-        Html origin = When(automation.Recipe is not null, Badge("Recipe", ""));
+        Html origin = When(automation.Recipe is not null, Badge(T("Recipe"), ""));
         string? about = isListed ? null : RecipeOf(automation)?.Description;
-        string edit = Visit.Can(IridiumRoles.Deploy) ? "Edit the code" : "View the code";
+        string edit = Visit.Can(IridiumRoles.Deploy) ? T("Edit the code") : T("View the code");
         return $"""
             <section class="card automation" data-path="{name}" aria-label="{TitleOf(automation)}">
               <header>{SwitchActions.Render(Visit, automation, TitleOf(automation))}
                 <h2>{heading} {state} {origin}</h2><div class="row">
-                {(hasSettings ? LinkButton(page, "Settings", "small") : None)}
-                {When(!isListed && automation.Recipe is null, RecipeButton(automation, "Use the recipe…"))}
-                {LinkButton(Visit.Link("activity", ("automation", name)), "Activity", "small")}
-                {When(Visit.SeesCluster, LinkButton(Visit.Link("deployment", ("name", name)), "Details", "small"))}
+                {(hasSettings ? LinkButton(page, T("Settings"), "small") : None)}
+                {When(!isListed && automation.Recipe is null, RecipeButton(automation, T("Use the recipe…")))}
+                {LinkButton(Visit.Link("activity", ("automation", name)), T("Activity"), "small")}
+                {When(Visit.SeesCluster, LinkButton(Visit.Link("deployment", ("name", name)), T("Details"), "small"))}
                 {LinkButton(Visit.Link("editor", ("name", name)), edit, "small")}</div></header>
               {When(about is [_, ..], $"<p>{about}</p>")}<dl class="facts">{facts}</dl><div>{settings}</div>
               <div class="problems">{await FailuresAsync(automation)}{RunningJobs(name)}
@@ -83,67 +82,46 @@ internal sealed record AutomationView(
     private static string StateOf(DeploymentState state) =>
         state switch
         {
-            DeploymentState.Active => "On",
-            DeploymentState.Paused => "Paused",
-            _ => "Off",
+            DeploymentState.Active => T("On"),
+            DeploymentState.Paused => T("Paused"),
+            _ => T("Off"),
         };
 
     public static Html Triggers(IEnumerable<DeploymentTrigger> triggers)
     {
         IEnumerable<DeploymentTrigger> distinct = triggers.Select(one => one with { Handler = "" }).Distinct();
         Html all = Each(distinct, one => $"<div>{Describe(one)}</div>");
-        return all.IsEmpty ? Muted("Only when it is called") : all;
+        return all.IsEmpty ? Muted(T("Only when it is called")) : all;
     }
 
     private static Html Describe(DeploymentTrigger trigger) =>
         trigger switch
         {
-            { EventType: "*" } => $"On every event",
-            { EventType: EventNames.Failing } => $"When an automation starts to fail",
-            { EventType: EventNames.Stalled } => $"When an automation is stuck",
-            { EventType: EventNames.Recovered } => $"When an automation works again",
-            { EventType: EventNames.NearlyFull } => $"When your storage is nearly full",
-            { EventType: { } type } when EventNames.IsAsk(type) => $"Answers {RunView.TypeOf(type)}",
-            { EventType: { } type } => $"On {RunView.TypeOf(type)}",
-            { Every: { } interval } => $"Every {Duration(interval)}",
-            _ => $"{DescribeCron(trigger.Cron!)} {Muted(trigger.TimeZone)}",
+            { EventType: "*" } => H($"On every event"),
+            { EventType: EventNames.Failing } => H($"When an automation starts to fail"),
+            { EventType: EventNames.Stalled } => H($"When an automation is stuck"),
+            { EventType: EventNames.Recovered } => H($"When an automation works again"),
+            { EventType: EventNames.NearlyFull } => H($"When your storage is nearly full"),
+            { EventType: { } type } when EventNames.IsAsk(type) => H($"Answers {RunView.TypeOf(type)}"),
+            { EventType: { } type } => H($"On {RunView.TypeOf(type)}"),
+            { Every: { } interval } => $"{ScheduleText.Of(interval)}",
+            _ => $"{ScheduleText.Of(trigger.Cron!, trigger.TimeZone ?? "UTC", DateTimeOffset.UtcNow)}",
         };
-
-    /// <summary>Says a daily or weekly time in words, and shows any other expression as it is.</summary>
-    private static Html DescribeCron(string cron)
-    {
-        Html literal = $"On the schedule <code>{cron}</code>";
-        if (cron.Split(' ') is not [var minutes, var hours, "*", "*", var days])
-            return literal;
-        string? when = days switch
-        {
-            "*" => "Every day",
-            "1-5" => "Monday to Friday",
-            [>= '0' and <= '7' and var day] => $"Every {(DayOfWeek)((day - '0') % 7)}",
-            _ => null,
-        };
-        bool isTime = TimeOnly.TryParseExact(
-            $"{hours}:{minutes}",
-            "H:m",
-            CultureInfo.InvariantCulture,
-            DateTimeStyles.None,
-            out TimeOnly time
-        );
-        return when is not null && isTime ? $"{when} at {time:HH:mm}" : literal;
-    }
 
     private static Html NextRun(Deployment automation) =>
         automation switch
         {
-            { State: DeploymentState.Paused } => Muted("When it is resumed"),
-            { State: DeploymentState.Disabled } => Muted("None while it is off"),
+            { State: DeploymentState.Paused } => Muted(T("When it is resumed")),
+            { State: DeploymentState.Disabled } => Muted(T("None while it is off")),
             _ when automation.IsOverdue(DateTimeOffset.UtcNow) => Muted(
-                "Overdue. It waits while your account is suspended, or is at its limit of storage or computing time."
+                T("Overdue. It waits while your account is suspended, or is at its limit of storage or computing time.")
             ),
             { NextOccurrence: { } next } => $"{Period.Clock(next)} ({Time(next)})",
-            { Triggers.IsEmpty: true } => Muted("At the next call"),
-            _ when automation.Triggers.All(one => EventNames.IsAsk(one.EventType ?? "")) => Muted("When it is asked"),
-            _ => Muted("At the next event"),
+            { Triggers.IsEmpty: true } => Muted(T("At the next call")),
+            _ when automation.Triggers.All(one => EventNames.IsAsk(one.EventType ?? "")) => Muted(
+                T("When it is asked")
+            ),
+            _ => Muted(T("At the next event")),
         };
 
     private Recipe? RecipeOf(Deployment automation) => Recipes.FirstOrDefault(one => one.Name == automation.Recipe);
@@ -154,11 +132,13 @@ internal sealed record AutomationView(
         ).FirstOrDefault();
 
     /// <returns>Null if there is none.</returns>
-    public string? CountOf(string name, RunStatus status)
-    {
-        long count = Open.FirstOrDefault(one => one.Deployment == name && one.Status == status)?.Count ?? 0;
-        return count == 0 ? null : $"{(IsPartial(status) ? "At least " : "")}{Count(count, "run")}";
-    }
+    public string? CountOf(string name, RunStatus status) =>
+        Counted(name, status) is not (> 0 and var count) ? null
+        : IsPartial(status) ? T($"At least {count:# run|# runs}")
+        : T($"{count:# run|# runs}");
+
+    private long Counted(string name, RunStatus status) =>
+        Open.FirstOrDefault(one => one.Deployment == name && one.Status == status)?.Count ?? 0;
 
     private bool IsPartial(RunStatus status) =>
         Open.Where(one => one.Status == status).Sum(one => one.Count) >= RunTable.MaxCounted;
@@ -172,30 +152,32 @@ internal sealed record AutomationView(
             Visit.Cancellation
         );
         string link = Visit.Link("activity", ("automation", automation.Name), ("status", RunStatus.Failed));
-        Html failures = When(failed > 0, Fact("Failed", Anchor(link, $"{failed:N0} logged")));
-        return $"{Fact("Answered", $"{answered:N0} logged")}{failures}";
+        Html failures = When(failed > 0, Fact(T("Failed"), Anchor(link, T($"{failed:N0} logged"))));
+        return $"{Fact(T("Answered"), T($"{answered:N0} logged"))}{failures}";
     }
 
     private Html Waiting(string name) => Each([RunStatus.Waiting, RunStatus.Queued], status =>
         {
             string link = Visit.Link("activity", ("automation", name), ("status", status));
-            return CountOf(name, status) is { } count ? Fact($"{status}", Anchor(link, count)) : None;
+            return CountOf(name, status) is { } count ? Fact(NameOf(status), Anchor(link, count)) : None;
         });
 
     private async Task<Html> FailuresAsync(Deployment automation)
     {
         string name = automation.Name;
         // The newer failures of another automation can fill the count, and must not make this one look healthy.
-        string? count = CountOf(name, RunStatus.Failed) ?? (IsPartial(RunStatus.Failed) ? "At least 1 run" : null);
-        if (count is null || await FindLatestAsync(name, RunStatus.Failed) is not { } latest)
+        bool isPartial = IsPartial(RunStatus.Failed);
+        long count = Math.Max(Counted(name, RunStatus.Failed), isPartial ? 1 : 0);
+        if (count == 0 || await FindLatestAsync(name, RunStatus.Failed) is not { } latest)
             return None;
         string list = Visit.Link("activity", ("automation", name), ("status", RunStatus.Failed));
+        string failed = isPartial ? T($"At least {count:# run|# runs} failed") : T($"{count:# run|# runs} failed");
         bool isOlder = automation.Version > 1 && automation.DeployedAt > latest.Run.EndedAt;
         return $"""
-            <div class="notice bad row failures"><div class="grow"><strong>{count} failed</strong>
-              {Muted(isOlder ? $"before version {automation.Version} was deployed" : null)}
-              <div class="clip">{Visit.Wording.Of(latest.Run.Outcome)}</div></div>
-              {LinkButton(list, "Show", "small")}{RunView.DebugButton(Visit, latest)}
+            <div class="notice bad row failures"><div class="grow"><strong>{failed}</strong>
+              {Muted(isOlder ? T($"before version {automation.Version} was deployed") : null)}
+              <div class="clip" lang="en">{Visit.Wording.Of(latest.Run.Outcome)}</div></div>
+              {LinkButton(list, T("Show"), "small")}{RunView.DebugButton(Visit, latest)}
               {await RepairActions.RenderButtonsAsync(Visit, name)}</div>
             """;
     }
@@ -209,11 +191,15 @@ internal sealed record AutomationView(
             job =>
                 $"""
                     <div class="notice info">
-                      <meter value="{job.Processed}" max="{Math.Max(1, job.Total)}" aria-label="Progress"></meter>
-                      {(job.Action == JobAction.Retry ? "Retrying failed runs" : "Delivering missed events")}:
-                      {job.Processed:N0} of {job.Total:N0}</div>
+                      <meter value="{job.Processed}" max="{Math.Max(1, job.Total)}"
+                        aria-label="{T("Progress")}"></meter> {ProgressOf(job)}</div>
                     """
         );
+
+    private static string ProgressOf(JobDescription job) =>
+        job.Action == JobAction.Retry
+            ? T($"Retrying failed runs: {job.Processed:N0} of {job.Total:N0}")
+            : T($"Delivering missed events: {job.Processed:N0} of {job.Total:N0}");
 
     private Html RecipeButton(Deployment automation, string text) =>
         When(
@@ -228,8 +214,8 @@ internal sealed record AutomationView(
         string reason = SettingsForm.WithLabels(Visit.Wording.OfService(problem), automation.Settings);
         return Notice(
             $"""
-            <div class="grow"><strong>This recipe is not up to date</strong><div>{reason}</div></div>
-              {RecipeButton(automation, "Update…")}
+            <div class="grow"><strong>{T("This recipe is not up to date")}</strong><div>{English(reason)}</div></div>
+              {RecipeButton(automation, T("Update…"))}
             """,
             "warn row"
         );
@@ -244,12 +230,8 @@ internal sealed record AutomationView(
                 ("line", warning.Line)
             );
             string hint = warning.Hint is null ? "" : $"; {warning.Hint}";
-            return Notice(
-                $"""
-                <strong>Warning</strong> in <a href="{line}">line {warning.Line}</a>:
-                  {Visit.Wording.OfService(warning.Message + hint)}
-                """,
-                "warn"
-            );
+            Html place = Anchor(line, T($"line {warning.Line}"));
+            Html text = English(Visit.Wording.OfService(warning.Message + hint));
+            return Notice(H($"<strong>Warning</strong> in {place}: {text}"), "warn");
         });
 }

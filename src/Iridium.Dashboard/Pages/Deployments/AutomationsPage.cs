@@ -17,8 +17,8 @@ internal static class AutomationsPage
     {
         if (visit.Site.Options.FindStartupNotice() is { } notice)
         {
-            Html starting = $"{TitleBar("Automations", None, None)}{Notice($"{notice}")}";
-            return Layout.Render(visit, "Automations", "automations", starting, isLive: true);
+            Html starting = $"{TitleBar(T("Automations"), None, None)}{Notice($"{notice}")}";
+            return Layout.Render(visit, T("Automations"), "automations", starting, isLive: true);
         }
         int skip = visit.Count("skip") ?? 0;
         List<Deployment> found = await visit
@@ -30,20 +30,23 @@ internal static class AutomationsPage
         Html cards = await EachAsync(found.Take(ShortPageSize), one => view.RenderAsync(one, isListed: true));
         Html pager = Pager(visit, "skip", found.Count > ShortPageSize ? skip + ShortPageSize : null);
         bool canAdd = visit.Can(IridiumRoles.Deploy);
-        Html add = canAdd ? LinkButton(visit.Link("editor"), "New automation", found.Count > 0 ? "primary" : "") : None;
-        Html welcome = When(
-            found.Count == 0,
-            $"""
-            <div class="lead"><p class="muted">You have no automations yet. An automation runs when something happens in
-              your account, or on a schedule.</p></div>
-            """
+        Html add = canAdd
+            ? LinkButton(visit.Link("editor"), T("New automation"), found.Count > 0 ? "primary" : "")
+            : None;
+        string about = T(
+            "You have no automations yet. An automation runs when something happens in your account, or on a schedule."
         );
+        Html welcome = When(found.Count == 0, $"""<div class="lead">{Remark(about)}</div>""");
         Html content = $"""
-            {TitleBar("Automations", None, add)}{Outcome}<div>{welcome}</div><div id="automations">{cards}</div>{pager}
+            {TitleBar(
+                T("Automations"),
+                None,
+                add
+            )}{Outcome}<div>{welcome}</div><div id="automations">{cards}</div>{pager}
             <div>{await RecipePage.RenderOffersAsync(visit, view.Recipes)}</div>
               <div>{(canAdd ? FirstScripts(visit) : None)}</div>
             """;
-        return Layout.Render(visit, "Automations", "automations", content, isLive: true);
+        return Layout.Render(visit, T("Automations"), "automations", content, isLive: true);
     }
 
     public static async Task<Html> RenderAsync(Visit visit)
@@ -56,7 +59,7 @@ internal static class AutomationsPage
         Html settings = SettingsForm.RenderCard(visit, current, view.CountOf(current.Name, RunStatus.Waiting));
         string title = view.TitleOf(current);
         Html content = $"""
-            {TitleBar(Breadcrumb(visit, "automations", "Automations", title), None, None)}{Outcome}
+            {TitleBar(Breadcrumb(visit, "automations", T("Automations"), title), None, None)}{Outcome}
             {await view.RenderAsync(current, isListed: false)}
             <div class="columns"><div><div>{settings}</div>
               {await RecentRunsAsync(visit, current)}</div>
@@ -67,24 +70,21 @@ internal static class AutomationsPage
 
     public static async Task<Deployment> FindAsync(Visit visit) =>
         await visit.Client.GetDeploymentAsync(visit.Name, visit.Cancellation)
-        ?? throw Visit.NotFound($"There is no automation '{visit.Name}'.");
+        ?? throw Visit.NotFound(T($"There is no automation '{visit.Name}'."));
 
     private static Html FirstScripts(Visit visit)
     {
         Html rows = Each(visit.Client.ListEventTypes(), declared => $"""
                 <li><a href="{visit.Link("editor", ("event", declared.Type))}">{RunView.TypeOf(declared.Type)}
-                  {When(EventNames.IsAsk(declared.Type), Badge("Hook", ""))}
+                  {When(EventNames.IsAsk(declared.Type), Badge(T("Hook"), ""))}
                   <span class="grow muted clip">{declared.Description}</span>
-                    <span class="go">Start a script</span></a></li>
+                    <span class="go">{T("Start a script")}</span></a></li>
                 """);
-        return When(
-            !rows.IsEmpty,
-            $"""
-            <div class="heading"><h2>Write your own</h2>
-              <p class="muted">Start with a few lines of Python that react to an event, or answer a hook.</p></div>
-            <ul class="card list" id="first-scripts">{rows}</ul>
-            """
+        Html heading = Heading(
+            T("Write your own"),
+            T("Start with a few lines of Python that react to an event, or answer a hook.")
         );
+        return When(!rows.IsEmpty, $"""{heading}<ul class="card list" id="first-scripts">{rows}</ul>""");
     }
 
     private static async Task<Html> RecentRunsAsync(Visit visit, Deployment current)
@@ -99,11 +99,11 @@ internal static class AutomationsPage
                     {Status(run.Run.Status)}{Time(run.Run.StartedAt)}</a></li>
                 """);
         return Card(
-            "Recent runs",
+            T("Recent runs"),
             rows.IsEmpty
-                ? Empty($"It has no runs in the log. {await ActivityPage.ReachAsync(visit)}")
+                ? Empty($"{T("It has no runs in the log.")} {await ActivityPage.ReachAsync(visit)}")
                 : $"""<ul class="list">{rows}</ul>""",
-            LinkButton(visit.Link("activity", ("automation", current.Name)), "Show all", "small")
+            LinkButton(visit.Link("activity", ("automation", current.Name)), T("Show all"), "small")
         );
     }
 
@@ -111,19 +111,19 @@ internal static class AutomationsPage
     {
         Html rows = Each(versions.Reverse(), one =>
         {
-            string? note = one.Note ?? (one.RolledBackTo is { } earlier ? $"Back to version {earlier}" : null);
-            Html author = one.Author is null ? None : Muted($"by {one.Author}");
+            string? note = one.Note ?? (one.RolledBackTo is { } earlier ? T($"Back to version {earlier}") : null);
+            Html author = one.Author is null ? None : Muted(T($"by {one.Author}"));
             return $"""
-                <li><strong>v{one.Version}</strong><span class="grow">{note} {author}</span>
+                <li><strong>{T($"v{one.Version}")}</strong><span class="grow">{note} {author}</span>
                   {Time(one.DeployedAt)}</li>
                 """;
         });
         string plan = visit.Link("rollback-plan", ("name", visit.Name), ("version", versions[^1].Version));
         bool canUndo = versions.Count > 1 && visit.Can(IridiumRoles.Deploy);
         return Card(
-            "Versions",
+            T("Versions"),
             $"""<ol class="list" id="versions">{rows}</ol>""",
-            canUndo ? AskButton(plan, "Roll back…", "small") : None
+            canUndo ? AskButton(plan, T("Roll back…"), "small") : None
         );
     }
 }

@@ -21,13 +21,13 @@ internal static class RollbackActions
             Deployment deployed = await visit
                 .Client.GetDeploymentHandle(visit.Name)
                 .RollbackAsync(DraftActions.OptionsOf(visit), visit.Cancellation);
-            return Done($"Version {deployed.Version} has the source of version {deployed.RolledBackTo}.");
+            return Done(H($"Version {deployed.Version} has the source of version {deployed.RolledBackTo}."));
         }
         // The instances have changed since the plan was shown. A plan shows their state.
         catch (DeploymentRejectedException rejected) when (rejected.Plan is { } plan && visit.Can(IridiumRoles.Read))
         {
             visit.SetStatus(StatusCodes.Status409Conflict);
-            return $"{Problem("Nothing was rolled back.")}{Render(visit, plan)}";
+            return $"{Problem(T("Nothing was rolled back."))}{Render(visit, plan)}";
         }
     }
 
@@ -40,18 +40,18 @@ internal static class RollbackActions
             ("version", plan.FromVersion),
             ("allow-failures", plan.HasFailures ? "true" : null)
         );
-        string label = plan.HasFailures ? "Roll back despite the failures" : $"Roll back to version {earlier}";
+        string label = plan.HasFailures ? T("Roll back despite the failures") : T($"Roll back to version {earlier}");
         Html button = $"""<button class="danger" formaction="{link}">{label}</button>""";
-        Html confirmation = When(!plan.HasRejections, $"{NoteField("Why")}{button}");
+        Html confirmation = When(!plan.HasRejections, $"{NoteField(T("Why"))}{button}");
         return Card(
             visit.IsConsole
-                ? $"Bring back version {earlier} as version {plan.ToVersion}"
+                ? T($"Bring back version {earlier} as version {plan.ToVersion}")
                 : $"Plan: deploy the source of version {earlier} as version {plan.ToVersion}",
             $"""
             <form class="call" method="post" data-target="result">
               <div class="reply">{PlanView.Render(visit, plan)}</div>{confirmation}</form>
             """,
-            Muted(visit.IsConsole ? "What runs have done is not undone" : "A rollback does not undo migrations")
+            Muted(visit.IsConsole ? T("What runs have done is not undone") : "A rollback does not undo migrations")
         );
     }
 }

@@ -18,16 +18,17 @@ internal static class RedeliveryActions
         Html form = $"""
             <form class="call" method="post" action="{visit.Link("try-redeliver", ("name", automation.Name))}"
               data-target="sheet">
-              <p class="muted">Let it catch up on events from before you added it, or from while it was off.</p>
-              <label class="grow">Events of <select name="since"><option value="24h">the last 24 hours</option>
-                <option value="7d">the last 7 days</option>
-                  <option value="30d">the last 30 days</option></select></label>
-              <div class="whole"><label class="check"><input type="checkbox" name="again" value="true">Also start
-                failed and cancelled runs anew</label></div>
-              <button>Deliver…</button>
+              {Remark(T("Let it catch up on events from before you added it, or from while it was off."))}
+              <label class="grow">{T("Events of")} <select name="since">
+                <option value="24h">{T("the last 24 hours")}</option>
+                <option value="7d">{T("the last 7 days")}</option>
+                  <option value="30d">{T("the last 30 days")}</option></select></label>
+              <div class="whole"><label class="check"><input type="checkbox" name="again" value="true">
+                {T("Also start failed and cancelled runs anew")}</label></div>
+              <button>{T("Deliver…")}</button>
             </form>
             """;
-        return Card("Missed events", form);
+        return Card(T("Missed events"), form);
     }
 
     public static Html RenderButton(Visit visit, Deployment automation, LoggedEvent missed)
@@ -40,12 +41,12 @@ internal static class RedeliveryActions
             ("subject", missed.Subject),
             ("since", since)
         );
-        return CanRedeliver(visit, automation) ? AskButton(link, "Deliver now…", "small") : None;
+        return CanRedeliver(visit, automation) ? AskButton(link, T("Deliver now…"), "small") : None;
     }
 
     /// <summary>Offers to start one failed run anew, because it can no longer continue.</summary>
     public static Html RenderAnewButton(Visit visit, ListedRun run, string style) =>
-        AskButton(visit.Link("try-redeliver", ("name", run.Deployment), ("run", run.Number)), "Start anew…", style);
+        AskButton(visit.Link("try-redeliver", ("name", run.Deployment), ("run", run.Number)), T("Start anew…"), style);
 
     /// <summary>Returns whether a run's event, and a handler for it, still exist.</summary>
     public static async Task<bool> CanStartAnewAsync(Visit visit, ListedRun run) =>
@@ -63,27 +64,32 @@ internal static class RedeliveryActions
             .Client.GetDeploymentHandle(visit.Name)
             .PreviewRedeliveryAsync(options, visit.Cancellation);
         string title = await AutomationView.ReadTitleAsync(visit, visit.Name);
-        Html start = When(
-            preview.LogStartsAt > options.Since,
-            $"""<p class="muted">Your events are kept back to {Period.Clock(preview.LogStartsAt!.Value)}.</p>"""
-        );
+        Html start =
+            preview.LogStartsAt > options.Since
+                ? Remark(H($"Your events are kept back to {Period.Clock(preview.LogStartsAt!.Value)}."))
+                : None;
         if (preview is { Count: 0, IsComplete: true })
-            return $"<h2>Nothing to deliver</h2><p>“{title}” has missed none of these events.</p>{start}";
-        string count = $"{(preview.IsComplete ? "" : "at least ")}{Count(preview.Count, "event")}";
+            return $"""
+                <h2>{T("Nothing to deliver")}</h2><p>{T($"“{title}” has missed none of these events.")}</p>{start}
+                """;
+        string count = preview.IsComplete
+            ? T($"{preview.Count:# event|# events}")
+            : T($"at least {preview.Count:# event|# events}");
         IReadOnlyList<string> overtaken = preview.SubjectsWithLaterEvents;
         string names =
             string.Join(", ", overtaken.Take(MaxNamed).Select(subject => Invisible.Escape(subject)))
-            + (overtaken.Count > MaxNamed ? " and others" : "");
+            + (overtaken.Count > MaxNamed ? ", …" : "");
         Html order = When(
             overtaken.Count > 0,
-            Notice($"It has already handled later events of {names}, so these would arrive out of order.", "warn")
+            Notice(H($"It has already handled later events of {names}, so these would arrive out of order."), "warn")
         );
-        Html about = When(options.Subject is not null, $" about {Invisible.Escape(options.Subject!)}");
-        Html repeats = When(options.Again, Notice($"A failed run repeats what it had already done.", "warn"));
-        Html text = $"""
-            <p>“{title}” has missed {When(options.Again, $"or failed on ")}{count}{about}.
-              It will run as if they were new, with real effects.</p>{repeats}{order}{start}
-            """;
+        Html repeats = When(options.Again, Notice(H($"A failed run repeats what it had already done."), "warn"));
+        string missed =
+            options.Again ? T($"“{title}” has missed or failed on {count}.")
+            : options.Subject is { } about ? T($"“{title}” has missed {count} about {Invisible.Escape(about)}.")
+            : T($"“{title}” has missed {count}.");
+        Html text =
+            $"<p>{missed} {T("It will run as if they were new, with real effects.")}</p>{repeats}{order}{start}";
         // The time is fixed here, so that what is delivered is what was counted.
         string link = visit.Link(
             "redeliver",
@@ -93,14 +99,14 @@ internal static class RedeliveryActions
             ("again", options.Again ? "true" : null),
             ("since", options.Since?.UtcDateTime.ToString("O"))
         );
-        return Question("Deliver the missed events?", text, Button(link, $"Deliver {count}", style: "primary"));
+        return Question(T("Deliver the missed events?"), text, Button(link, T($"Deliver {count}"), style: "primary"));
     }
 
     public static async Task<Html> StartAsync(Visit visit)
     {
         RedeliveryOptions options = await OptionsOfAsync(visit, visit.Text("since"));
         await visit.Client.GetDeploymentHandle(visit.Name).StartRedeliveryAsync(options, visit.Cancellation);
-        return Done($"The events are being delivered.");
+        return Done(H($"The events are being delivered."));
     }
 
     private static bool CanRedeliver(Visit visit, Deployment automation) =>
@@ -111,7 +117,7 @@ internal static class RedeliveryActions
         if (visit.Number("run") is { } number)
             return OptionsOf(
                 await visit.Client.Runs.FindAsync(number, visit.Cancellation)
-                    ?? throw new BadHttpRequestException("That run is no longer kept. Reload the page.")
+                    ?? throw new BadHttpRequestException(T("That run is no longer kept. Reload the page."))
             );
         return new RedeliveryOptions
         {

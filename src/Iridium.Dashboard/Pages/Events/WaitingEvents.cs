@@ -57,8 +57,8 @@ internal static class WaitingEvents
             return None;
         return Button(
             visit.Link("discard", ("automation", scope.Deployment), ("program", scope.Program)),
-            "Cancel all",
-            "Cancel all of these queued runs, on every page? Their events are not handled.",
+            T("Cancel all"),
+            T("Cancel all of these queued runs, on every page? Their events are not handled."),
             "small danger"
         );
     }
@@ -67,7 +67,7 @@ internal static class WaitingEvents
     {
         EventQuery query = QueryOf(visit) with { Id = visit.Text("id") };
         await visit.Client.DiscardEventsAsync(query, visit.Cancellation);
-        return Done($"{(query.Id is null ? "The queued runs were" : "The run was")} cancelled.");
+        return Done(query.Id is null ? H($"The queued runs were cancelled.") : H($"The run was cancelled."));
     }
 
     private static EventQuery QueryOf(Visit visit) =>

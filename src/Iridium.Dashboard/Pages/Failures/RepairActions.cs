@@ -20,11 +20,11 @@ internal static class RepairActions
             return None;
         Html dismiss = Button(
             visit.Link("repair", ("name", name), ("do", JobAction.Dismiss)),
-            "Dismiss all",
-            "Give up on all failed runs of this automation? They will not be completed.",
+            T("Dismiss all"),
+            T("Give up on all failed runs of this automation? They will not be completed."),
             "small"
         );
-        Html retry = AskButton(visit.Link("try-repair", ("name", name)), "Retry all…", "small primary");
+        Html retry = AskButton(visit.Link("try-repair", ("name", name)), T("Retry all…"), "small primary");
         return $"{dismiss}{(await CanNoneContinueAsync(visit, name) ? None : retry)}";
     }
 
@@ -33,46 +33,42 @@ internal static class RepairActions
         Batch batch = BatchOf(visit, JobAction.Retry);
         BatchPreview preview = await visit.Client.Jobs.PreviewAsync(batch, dryRun: false, visit.Cancellation);
         if (preview.Count == 0)
-            return Notice($"None of these failed runs can be retried. To start them anew, use <b>Missed events</b>.");
+            return Notice(
+                H($"None of these failed runs can be retried. To start them anew, use <b>Missed events</b>.")
+            );
         if (preview.Count <= MaxTried)
             preview = await visit.Client.Jobs.PreviewAsync(batch, dryRun: true, visit.Cancellation);
         JobOutcome[] failing = [.. preview.Trials.Where(trial => trial.Status != JobOutcomeStatus.Succeeded)];
+        Html tried = H(
+            $"""
+            <strong>Tried on copies, {failing.Length:N0} of {preview.Trials.Length:N0} would not get further.</strong>
+            If the cause is in the code, correct it first. To start a run anew, use <b>Missed events</b>.
+            """
+        );
         Html verdict = failing is [var first, ..]
-            ? Notice(
-                $"""
-                <strong>Tried on copies, {failing.Length:N0} of {preview.Trials.Length:N0}
-                  would not get further.</strong>
-                If the cause is in the code, correct it first. To start a run anew, use <b>Missed events</b>.
-                <pre>{visit.Wording.Of(first.Detail)}</pre>
-                """,
-                "warn"
-            )
+            ? Notice($"{tried} <pre>{visit.Wording.Of(first.Detail)}</pre>", "warn")
             : When(
                 !preview.Trials.IsEmpty,
-                Notice($"<strong>Tried on copies, none fails again.</strong> Nothing was changed or sent.", "good")
+                Notice(H($"<strong>Tried on copies, none fails again.</strong> Nothing was changed or sent."), "good")
             );
         IReadOnlyList<OpenRuns> open = await visit.Client.Runs.CountOpenAsync(visit.Cancellation);
         long failed = open.Where(one => one.Deployment == visit.Name && one.Status == RunStatus.Failed)
             .Sum(one => one.Count);
         long left = failed - preview.Count;
-        Html rest = When(
-            left > 0,
-            $"""
-            <p>{Count(left, "run stays", "runs stay")} failed, because only the latest run of a subject can continue.
-              To start the others anew, use <b>Missed events</b>.</p>
-            """
+        Html rest = H(
+            $"{left:# run stays|# runs stay} failed, because only the latest run about the same thing can continue. "
+                + $"To start the others anew, use <b>Missed events</b>."
         );
-        Html text = $"""
-            <p>Each continues at the step that failed, with the current code.
-              What it has already done is not repeated.</p>{rest}
-            {verdict}
-            """;
+        string about = T(
+            "Each continues at the step that failed, with the current code. What it has already done is not repeated."
+        );
+        Html text = $"<p>{about}</p>{When(left > 0, $"<p>{rest}</p>")}{verdict}";
         // Each preview has its own key, so a second click starts no second job.
         string link = visit.Link("repair", ("name", visit.Name), ("do", JobAction.Retry), ("key", Guid.NewGuid()));
         return Question(
-            $"Retry the failed runs of “{await AutomationView.ReadTitleAsync(visit, visit.Name)}”?",
+            T($"Retry the failed runs of “{await AutomationView.ReadTitleAsync(visit, visit.Name)}”?"),
             text,
-            Button(link, $"Retry {Count(preview.Count, "run")}", style: "primary")
+            Button(link, T($"Retry {preview.Count:# run|# runs}"), style: "primary")
         );
     }
 
@@ -91,7 +87,11 @@ internal static class RepairActions
             },
             visit.Cancellation
         );
-        return Done($"The failed runs are being {(action == JobAction.Retry ? "retried" : "dismissed")}.");
+        return Done(
+            action == JobAction.Retry
+                ? H($"The failed runs are being retried.")
+                : H($"The failed runs are being dismissed.")
+        );
     }
 
     /// <summary>Returns whether each failed run has lost its handler, or a later event has overtaken it.</summary>

@@ -16,12 +16,12 @@ internal static class LinkPage
         );
         Html form = $"""
             <form class="card centered" action="./{route.Path}">
-              <h1>Open {(route.Path.Length == 0 ? "the dashboard" : route.Path)}?</h1>
-              <p class="muted">You have come from another site. Continue only if you meant to open this page.</p>
-              {fields}<button class="primary">Open</button>
+              <h1>{(route.Path.Length == 0 ? T("Open the dashboard?") : T($"Open {route.Path}?"))}</h1>
+              <p class="muted">{T("You have come from another site. Continue only if you meant to open this page.")}</p>
+              {fields}<button class="primary">{T("Open")}</button>
             </form>
             """;
         // The script loads the page again when the address's fragment changes, which the other site could cause.
-        return Layout.Render(options, null, "Open a link", null, form, hasScript: false);
+        return Layout.Render(options, null, T("Open a link"), null, form, hasScript: false);
     }
 }

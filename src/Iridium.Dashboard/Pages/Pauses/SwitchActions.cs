@@ -13,7 +13,7 @@ internal static class SwitchActions
         bool isOn = state == Active;
         if (!Enum.GetValues<DeploymentState>().Any(other => other != state && CanSwitch(visit, state, other)))
             return $"""
-                <span class="switch" role="img" aria-label="{(isOn ? "On" : "Off")}"
+                <span class="switch" role="img" aria-label="{(isOn ? T("On") : T("Off"))}"
                   data-state="{state}"></span>
                 """;
         // Turning it on cancels and releases nothing, so there is nothing to ask.
@@ -35,41 +35,45 @@ internal static class SwitchActions
         string title = await AutomationView.ReadTitleAsync(visit, name);
         long waiting = await visit.Client.GetDeploymentHandle(name).CountUnfinishedRunsAsync(visit.Cancellation);
         bool hasWork = waiting > 0;
-        string runs = Count(waiting, "run");
-        string subject = waiting == 0 ? "No run is" : Count(waiting, "run is", "runs are");
-        Html count = $"<p><strong>{subject} waiting.</strong></p>";
+        string count = hasWork ? T($"{waiting:# run is|# runs are} waiting.") : T("No run is waiting.");
         Html turnOff = Offer(
             Disabled,
-            waiting == 0 ? "Turn off" : $"Turn off and cancel {runs}",
+            hasWork ? T($"Turn off and cancel {waiting:# run|# runs}") : T("Turn off"),
             !hasWork && state == Active ? "primary" : "danger"
         );
+        Html effect = hasWork
+            ? H($"<b>Turning it off</b> cancels {waiting:# run|# runs} for good, and makes it ignore new events.")
+            : H($"<b>Turning it off</b> makes it ignore new events.");
         Html aboutOff = When(
             !turnOff.IsEmpty,
             $"""
-            <p><b>Turning it off</b> {When(waiting > 0, $"cancels {runs} for good, and")} makes it ignore new events.
-              It forgets its variables and timers, and its failed runs are dismissed.
-              Its code, settings and activity stay.</p>
+            <p>{effect} {T("It forgets its variables and timers, and its failed runs are dismissed.")}
+              {T("Its code, settings and activity stay.")}</p>
             """
         );
         if (state != Active)
         {
-            Html resume = Offer(Active, waiting == 0 ? "Resume" : $"Resume and release {runs}", "primary");
-            Html aboutResume = When(
-                !resume.IsEmpty && waiting > 0,
-                $"<p><b>Resuming</b> releases {runs}. Whatever has become due during the pause happens at once.</p>"
+            string label = hasWork ? T($"Resume and release {waiting:# run|# runs}") : T("Resume");
+            Html resume = Offer(Active, label, "primary");
+            Html releases = H(
+                $"<b>Resuming</b> releases {waiting:# run|# runs}. Whatever has become due during the pause happens "
+                    + $"at once."
             );
-            return Question($"Resume “{title}”?", $"{count}{aboutResume}{aboutOff}", $"{turnOff}{resume}");
+            return Ask(T($"Resume “{title}”?"), When(hasWork, $"<p>{releases}</p>"), resume);
         }
-        Html pause = hasWork || turnOff.IsEmpty ? Offer(Paused, "Pause", "primary") : None;
-        Html aboutPause = When(
-            !pause.IsEmpty,
-            $"<p><b>A pause</b> loses nothing. Runs, timers and new events are held until you resume it.</p>"
+        Html pause = hasWork || turnOff.IsEmpty ? Offer(Paused, T("Pause"), "primary") : None;
+        return Ask(
+            pause.IsEmpty ? T($"Turn off “{title}”?") : T($"Stop “{title}”?"),
+            $"<p>{H($"<b>A pause</b> loses nothing. Runs, timers and new events are held until you resume it.")}</p>",
+            pause
         );
-        return Question(
-            $"{(pause.IsEmpty ? "Turn off" : "Stop")} “{title}”?",
-            $"{count}{aboutPause}{aboutOff}",
-            $"{turnOff}{pause}"
-        );
+
+        Html Ask(string question, Html about, Html button) =>
+            Question(
+                question,
+                $"<p><strong>{count}</strong></p>{When(!button.IsEmpty, about)}{aboutOff}",
+                $"{turnOff}{button}"
+            );
 
         Html Offer(DeploymentState next, string text, string style) =>
             next != state && CanSwitch(visit, state, next)
@@ -86,16 +90,17 @@ internal static class SwitchActions
         await visit.Client.GetDeploymentHandle(visit.Name).SetStateAsync(next, Authorize, visit.Cancellation);
         return next switch
         {
-            Paused => Done($"“{title}” is paused. Its runs and events wait."),
-            Disabled => Done($"“{title}” is off."),
-            _ => Done($"“{title}” is on.{When(wasOff, $" It gets the events that happen from now on.")}"),
+            Paused => Done(H($"“{title}” is paused. Its runs and events wait.")),
+            Disabled => Done(H($"“{title}” is off.")),
+            _ when wasOff => Done(H($"“{title}” is on. It gets the events that happen from now on.")),
+            _ => Done(H($"“{title}” is on.")),
         };
 
         void Authorize(DeploymentState current)
         {
             wasOff = current == Disabled;
             IridiumRoles role = IridiumAuthorization.RoleFor(current, next);
-            visit.Require(role, $"This needs the role {role.ToString().ToLowerInvariant()}.");
+            visit.Require(role, T($"This needs the role {role.ToString().ToLowerInvariant()}."));
         }
     }
 

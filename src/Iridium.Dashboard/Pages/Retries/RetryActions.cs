@@ -43,27 +43,30 @@ internal static class RetryActions
                 rejected.Reason == RetryRejection.NotRetryable && visit.Program.Id.Deployment != run?.Deployment;
             if (run is null || isEndedChild || !await RedeliveryActions.CanStartAnewAsync(visit, run))
                 throw;
-            string why = rejected.Reason == RetryRejection.ProgramContinued ? RunView.Overtaken : rejected.Message;
+            Html why =
+                rejected.Reason == RetryRejection.ProgramContinued
+                    ? (Html)$"{RunView.Overtaken}"
+                    : English(visit.Wording.OfService(rejected.Message));
             Html anew = RedeliveryActions.RenderAnewButton(visit, run, "primary");
-            return Question("Start this run anew?", $"<p>{visit.Wording.OfService(why)}</p>", anew);
+            return Question(T("Start this run anew?"), $"<p>{why}</p>", anew);
         }
         string verdict = trial switch
         {
-            { FailsAgain: true } => $"It would fail again: {visit.Wording.Of(trial.Outcome)}",
-            _ when options.RepeatStep => "A step would run again, and repeat what it has done.",
-            { Outcome: "None" } => "It would succeed.",
-            { Outcome: { } value } => $"It would return {value}",
-            _ => "It would continue.",
+            { FailsAgain: true } => T($"It would fail again: {visit.Wording.Of(trial.Outcome)}"),
+            _ when options.RepeatStep => T("A step would run again, and repeat what it has done."),
+            { Outcome: "None" } => T("It would succeed."),
+            { Outcome: { } value } => T($"It would return {value}"),
+            _ => T("It would continue."),
         };
-        Html done = $"{Rows(trial.Effects, "Not repeated", "")}{Rows(trial.Answers, "Old answer", "warn")}";
-        Html next = Rows(trial.Next, "Next", "info");
-        Html callees = Rows(trial.Callees, "Also retried", "info");
-        Html repeated =
-            $"{Rows(trial.RepeatedSteps, "Made anew", "info")}{Rows(trial.RepeatedEffects, "Repeated", "warn")}";
+        Html steps = $"""
+            <ul class="plan">{List(trial.Effects, T("Not repeated"), "")}{List(trial.Answers, T("Old answer"), "warn")}
+              {List(trial.RepeatedSteps, T("Made anew"), "info")}{List(trial.RepeatedEffects, T("Repeated"), "warn")}
+              {List(trial.Next, T("Next"), "info")}{List(trial.Callees, T("Also retried"), "info")}</ul>
+            """;
         string label =
-            options.RepeatStep ? "Repeat the step"
-            : options.Waiting ? "Continue"
-            : "Retry";
+            options.RepeatStep ? T($"Repeat the step on version {trial.Version}")
+            : options.Waiting ? T($"Continue on version {trial.Version}")
+            : T($"Retry on version {trial.Version}");
         // Each preview has its own key, so a second click retries nothing.
         string retry = visit.Link(
             "retry",
@@ -74,23 +77,26 @@ internal static class RetryActions
             ("repeat", options.RepeatStep ? 1 : null)
         );
         bool isRisky = trial.FailsAgain || options.RepeatStep;
-        Html button = Button(retry, $"{label} on version {trial.Version}", style: "primary");
+        Html button = Button(retry, label, style: "primary");
         if (visit.IsConsole)
         {
             Html text = $"""
-                <p>It continues at the step that failed, with the current code. This was tried on a copy:</p>
+                <p>{T("It continues at the step that failed, with the current code. This was tried on a copy:")}</p>
                 {Notice($"<strong>{verdict}</strong>", isRisky ? "warn" : "good")}
-                <ul class="plan">{done}{repeated}{next}{callees}</ul>
+                {steps}
                 """;
-            return Question("Retry this run?", text, button);
+            return Question(T("Retry this run?"), text, button);
         }
         return $"""
             <div class="notice {(isRisky ? "warn" : "info")}"><div class="row">
               <span class="grow"><strong>{verdict}</strong><br>{trial.Function}() of {trial.Program}
                 was retried on a copy. Nothing was changed.</span>
               {button}</div>
-              <ul class="plan">{done}{repeated}{next}{callees}</ul></div>
+              {steps}</div>
             """;
+
+        Html List(IEnumerable<string> calls, string label, string tone) =>
+            Rows(calls.Select(call => visit.Wording.Of(call)), label, tone);
     }
 
     public static async Task<Html> RetryAsync(Visit visit)
@@ -99,8 +105,8 @@ internal static class RetryActions
         RetryResult result = await visit.Program.RetryAsync(options, visit.Cancellation);
         visit.Site.Histories.Invalidate(visit.Program.Id);
         return result.FailsAgain
-            ? Problem($"{result.Function}() has failed again: {visit.Wording.Of(result.Outcome)}")
-            : Done($"{result.Function}() was retried on version {result.Version}.");
+            ? Problem(T($"{result.Function}() has failed again: {visit.Wording.Of(result.Outcome)}"))
+            : Done(H($"{result.Function}() was retried on version {result.Version}."));
     }
 
     private static RetryOptions OptionsOf(Visit visit) =>

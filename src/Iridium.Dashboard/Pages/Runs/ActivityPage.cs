@@ -55,16 +55,16 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
         JsonElement? data = await visit.Client.Events.ReadDataAsync(visit.Number("number") ?? 0, visit.Cancellation);
         string text = data is { } json
             ? Excerpt.Of(ProgramActions.Indent(json), MaxDataLength)
-            : "It has no data that can be shown.";
+            : T("It has no data that can be shown.");
         return $"""<li><pre tabindex="0">{text}</pre></li>""";
     }
 
     /// <summary>Says how far back the log reaches, so that an empty list does not claim that nothing has run.</summary>
     public static async Task<Html> ReachAsync(Visit visit) =>
-        $"""
-            The log reaches back to {Period.Clock(await visit.Client.Events.FindReachAsync(visit.Cancellation))}.
-            What had ended by then may have been removed.
-            """;
+        H(
+            $"The log reaches back to {Period.Clock(await visit.Client.Events.FindReachAsync(visit.Cancellation))}. "
+                + $"What had ended by then may have been removed."
+        );
 
     private async Task<Html> RenderAsync()
     {
@@ -79,15 +79,15 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
             : status is null && !IsScoped && !ListsAllRuns ? await LatestEventsAsync()
             : await LatestRunsAsync(status);
         string? name = isTimeline
-            ? Invisible.Escape(subject ?? (visit.Text("run") is null ? "One event" : "One run"))
+            ? Invisible.Escape(subject ?? (visit.Text("run") is null ? T("One event") : T("One run")))
             : null;
-        Html heading = name is null ? (Html)$"Activity" : Breadcrumb(visit, "activity", "Activity", name);
+        Html heading = name is null ? H($"Activity") : Breadcrumb(visit, "activity", T("Activity"), name);
         Html content = $"""
             {TitleBar(heading, None, Search(subject))}{Outcome}
             <div>{(isTimeline ? None : await FiltersAsync(status))}</div>
             <div>{body}</div>
             """;
-        return Layout.Render(visit, name ?? "Activity", "activity", content, isLive: true);
+        return Layout.Render(visit, name ?? T("Activity"), "activity", content, isLive: true);
     }
 
     private string TitleOf(string name) =>
@@ -110,8 +110,8 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
         $"""
             <form class="joined search" action="activity" role="search">
               <input type="search" name="subject" value="{subject}"
-              placeholder="What happened to…" aria-label="The subject or the id of an event"
-                autocomplete="off" required>{Tenant}<button>Find</button></form>
+              placeholder="{T("What happened to…")}" aria-label="{T("What an event is about, or its id")}"
+                autocomplete="off" required>{Tenant}<button>{T("Find")}</button></form>
             """;
 
     private async Task<Html> FiltersAsync(RunStatus? chosen)
@@ -122,8 +122,8 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
         );
         Html chips = Each(Statuses, status =>
             status is null && visit.SeesCluster && !IsScoped
-                ? $"{Chip("Events", null, null)}{Chip("All runs", null, "runs")}"
-                : Chip(status?.ToString() ?? "All", status, null)
+                ? $"{Chip(T("Events"), null, null)}{Chip(T("All runs"), null, "runs")}"
+                : Chip(status is null ? T("All") : NameOf(status), status, null)
         );
         Html actions = chosen switch
         {
@@ -134,8 +134,8 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
         return $"""
             <div>{await DecisionsAsync()}</div>
             <div class="row totals"><form action="activity" data-filter>
-              <select name="automation" aria-label="Automation">
-              <option value="">All automations</option>{options}</select>
+              <select name="automation" aria-label="{T("Automation")}">
+              <option value="">{T("All automations")}</option>{options}</select>
               <input type="hidden" name="status" value="{chosen}">{Tenant}</form>
               <div class="chips">{ScopeChip(visit)}{chips}</div><div class="row end grow">{actions}</div></div>
             """;
@@ -156,10 +156,10 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
             && await visit
                 .Client.PendingCalls.ListAsync(new PendingCallQuery(), visit.Cancellation)
                 .AnyAsync(visit.Cancellation);
-        Html review = LinkButton(visit.Link("pending"), "Review", "small");
+        Html review = LinkButton(visit.Link("pending"), T("Review"), "small");
         return When(
             isAwaited,
-            Notice($"""<span class="grow">Some runs wait for a decision.</span>{review}""", "warn row")
+            Notice($"""<span class="grow">{T("Some runs wait for a decision.")}</span>{review}""", "warn row")
         );
     }
 
@@ -192,9 +192,10 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
             );
             return Row(one.Number, link, HeadlineOf(one), $"{Each(runs[one.Number], Brief)}{silence}", one.PublishedAt);
         });
+        string purpose = T("Each event appears here, with what your automations did.");
         return List(
             rows,
-            $"There are no events. {await ReachAsync(visit)} Each event appears here, with what your automations did.",
+            $"{T("There are no events.")} {await ReachAsync(visit)} {purpose}",
             "after",
             events.Count > ShortPageSize ? events[^2].Number : null
         );
@@ -211,7 +212,7 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
             string automation = one.Program!.Split('/')[0];
             Html outcome = $"""
                 <div>{Status(RunStatus.Queued)} {TitleOf(automation)}
-                  <span class="muted">because {visit.Wording.OfQueued(one.Reason!)}</span></div>
+                  <span class="muted">{T($"because {visit.Wording.OfQueued(one.Reason!)}")}</span></div>
                 """;
             return Row(
                 one.Number,
@@ -223,7 +224,7 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
         });
         return List(
             rows,
-            $"There are no queued runs.",
+            H($"There are no queued runs."),
             "after",
             events.Count > ShortPageSize ? events[^2].Number : null
         );
@@ -245,9 +246,13 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
         });
         return List(
             rows,
-            status is RunStatus.Failed or RunStatus.Waiting or RunStatus.Running
-                ? (Html)$"There are no {$"{status}".ToLowerInvariant()} runs."
-                : $"There are no such runs. {await ReachAsync(visit)}",
+            status switch
+            {
+                RunStatus.Failed => H($"There are no failed runs."),
+                RunStatus.Waiting => H($"There are no waiting runs."),
+                RunStatus.Running => H($"There are no running runs."),
+                _ => $"{T("There are no such runs.")} {await ReachAsync(visit)}",
+            },
             "from",
             runs.Length > ShortPageSize ? runs[^1].Number : null
         );
@@ -276,7 +281,7 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
         if (visit.Number("run") is { } number)
         {
             ListedRun run = await visit.Client.Runs.FindAsync(number, visit.Cancellation)
-                ?? throw Visit.NotFound("This run is no longer kept.");
+                ?? throw Visit.NotFound(T("This run is no longer kept."));
             await ExplainLossesAsync([run]);
             return $"""<ol class="story">{Entry(run)}</ol>""";
         }
@@ -312,9 +317,9 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
         ];
         Html earlier =
             found.Count > ShortPageSize
-                ? LinkButton(visit.LinkWith(("after", events[^1].Number)), "Earlier events")
+                ? LinkButton(visit.LinkWith(("after", events[^1].Number)), T("Earlier events"))
                 : $"""<p class="muted">{await ReachAsync(visit)}</p>""";
-        Html latest = query.After > 0 ? LinkButton(visit.LinkWith(), "Latest events") : None;
+        Html latest = query.After > 0 ? LinkButton(visit.LinkWith(), T("Latest events")) : None;
         return $"""
             <div class="row pager">{earlier}{latest}</div>
             <ol class="story">{Each(entries.OrderBy(one => one.Time), one => one.Entry)}</ol>
@@ -360,9 +365,9 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
         );
         Html hint = When(
             !links.IsEmpty,
-            $"<br>{(near.Count > 0 ? "Did you mean:" : "The name must be exact, as in:")}{links}"
+            $"<br>{(near.Count > 0 ? T("Did you mean:") : T("The name must be exact, as in:"))}{links}"
         );
-        Html text = $"Nothing was found. {await ReachAsync(visit)}{hint}";
+        Html text = $"{T("Nothing was found.")} {await ReachAsync(visit)}{hint}";
         return $"""<section class="card">{Empty(text)}</section>""";
     }
 
@@ -392,15 +397,15 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
     {
         Html data = $"""
             <details class="data" data-once data-source="{visit.Link("event-data", ("number", logged.Number))}">
-              <summary>Data</summary>
-              <ul data-keep></ul><p class="muted">Event {Invisible.Escape(logged.Id)}</p></details>
+              <summary>{T("Data")}</summary>
+              <ul data-keep></ul><p class="muted">{T($"Event {Invisible.Escape(logged.Id)}")}</p></details>
             """;
         Html silence = Each(ExplainSilence(logged, runs), why =>
         {
             Html action =
                 why.Automation is { } missed ? RedeliveryActions.RenderButton(visit, missed, logged)
                 : visit.Can(IridiumRoles.Deploy)
-                    ? LinkButton(visit.Link("editor", ("event", logged.Type)), "Write one", "small")
+                    ? LinkButton(visit.Link("editor", ("event", logged.Type)), T("Write one"), "small")
                 : None;
             return $"""<li class="run row silence"><span class="grow muted">{why.Text}</span>{action}</li>""";
         });
@@ -434,7 +439,7 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
         if (EventNames.IsAsk(logged.Type))
         {
             if (!runs.Any())
-                yield return ("No automation was asked.", null);
+                yield return (T("No automation was asked."), null);
             yield break;
         }
         Deployment[] subscribers =
@@ -446,18 +451,19 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
             ),
         ];
         if (subscribers.Length == 0 && !runs.Any() && automations.Count < MaxAutomations)
-            yield return ("No automation handles this event.", null);
+            yield return (T("No automation handles this event."), null);
         foreach (Deployment missed in subscribers.ExceptBy(runs.Select(run => run.Deployment), one => one.Name))
         {
             bool isLater = missed.DeployedAt > logged.PublishedAt;
+            string title = TitleOf(missed.Name);
             string why = missed switch
             {
-                { Version: 1 } when isLater => "was added after this event",
-                { State: DeploymentState.Disabled } => "is turned off",
-                _ when !isLater => "was turned off at the time",
-                _ => "was turned off at the time, or did not handle this event yet",
+                { Version: 1 } when isLater => T($"“{title}” was added after this event."),
+                { State: DeploymentState.Disabled } => T($"“{title}” is turned off."),
+                _ when !isLater => T($"“{title}” was turned off at the time."),
+                _ => T($"“{title}” was turned off at the time, or did not handle this event yet."),
             };
-            yield return ($"“{TitleOf(missed.Name)}” {why}.", missed);
+            yield return (why, missed);
         }
     }
 }

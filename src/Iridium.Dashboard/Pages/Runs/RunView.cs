@@ -10,12 +10,17 @@ namespace Iridium.Dashboard.Pages;
 /// <summary>A run in the console: its outcome, what it has done, what it waits for, and its buttons.</summary>
 internal static class RunView
 {
-    public const string Overtaken =
-        "This run cannot continue, because the automation has since done other work for its subject.";
+    public static string Overtaken =>
+        T("This run cannot continue, because the automation has since handled a later event about the same thing.");
 
-    private const string HandlerGone = "This run cannot continue, because the automation no longer has its handler.",
-        NoHeir = "This run can only be dismissed, because no handler has taken the place of its own.",
-        ChildEnded = "This run can only be dismissed, because the child that it belongs to has ended.";
+    private static string HandlerGone =>
+        T("This run cannot continue, because the automation no longer has its handler.");
+
+    private static string NoHeir =>
+        T("This run can only be dismissed, because no handler has taken the place of its own.");
+
+    private static string ChildEnded =>
+        T("This run can only be dismissed, because the child that it belongs to has ended.");
 
     /// <summary>Returns whether a deploy has renamed or removed a run's handler, which prevents its retry.</summary>
     public static bool HasLostHandler(ListedRun run, Deployment? current) =>
@@ -46,25 +51,25 @@ internal static class RunView
     public static Html CauseOf(ListedRun run) =>
         run.Run.Cause switch
         {
-            { Trigger: "Timer" or "Send" } cause =>
-                $"{cause.Trigger} <code>{cause.Function}()</code> <b>{Invisible.Escape(cause.Subject)}</b>",
+            { Trigger: "Timer" } cause => $"{H($"Timer <code>{cause.Function}()</code>")} {About(cause.Subject)}",
+            { Trigger: "Send" } cause => $"{H($"Send <code>{cause.Function}()</code>")} {About(cause.Subject)}",
             { EventType: [_, ..] type, Subject: var subject } => HeadlineOf(type, subject),
-            { Trigger: "Task", Function: var function } => $"Background task <code>{function}()</code>",
-            { Function: var function } => $"Call of <code>{function}()</code>",
+            { Trigger: "Task", Function: var function } => H($"Background task <code>{function}()</code>"),
+            { Function: var function } => H($"Call of <code>{function}()</code>"),
         };
 
     /// <summary>Names an event with its subject. Those of the service itself are said in words.</summary>
     public static Html HeadlineOf(string type, string subject)
     {
-        Html about = $"<b>{Invisible.Escape(subject)}</b>";
+        Html about = About(subject);
         return type switch
         {
-            EventNames.ScheduleType => $"Schedule {about}",
-            EventNames.Failing => $"{about} started to fail",
-            EventNames.Stalled => $"{about} is stuck",
-            EventNames.Recovered => $"{about} works again",
-            EventNames.NearlyFull => $"Storage nearly full",
-            _ when EventNames.IsAsk(type) => $"Asked {TypeOf(type)} {about}",
+            EventNames.ScheduleType => H($"Schedule {about}"),
+            EventNames.Failing => H($"{about} started to fail"),
+            EventNames.Stalled => H($"{about} is stuck"),
+            EventNames.Recovered => H($"{about} works again"),
+            EventNames.NearlyFull => H($"Storage nearly full"),
+            _ when EventNames.IsAsk(type) => H($"Asked {TypeOf(type)} {about}"),
             _ => $"{TypeOf(type)} {about}",
         };
     }
@@ -77,7 +82,7 @@ internal static class RunView
     {
         // A key is negative, and the numbers in an address are not.
         string link = visit.Link("debug", ("name", run.Program), ("do", "run"), ("run", ~run.Run.Key));
-        return run.Run.HasStarted ? LinkButton(link, "Debug", "small") : None;
+        return run.Run.HasStarted ? LinkButton(link, T("Debug"), "small") : None;
     }
 
     /// <param name="title">That of its automation.</param>
@@ -87,7 +92,7 @@ internal static class RunView
         ProgramRun run = listed.Run;
         Html target = When(
             run.Target is not null,
-            $"""<span class="muted">to {Invisible.Escape(run.Target ?? "")}</span>"""
+            $"""<span class="muted">{T($"to {Invisible.Escape(run.Target ?? "")}")}</span>"""
         );
         // The script loads the steps once, and again when this changes.
         string state = Format($"{listed.Number} {run.Status} {listed.WaitsFor} {listed.WaitsUntil:O}");
@@ -96,7 +101,7 @@ internal static class RunView
             $"""
             <div class="steps" data-keep data-once data-path="{state}"
               data-part="{visit.Link("steps", ("run", listed.Number))}">
-              <p class="muted">Loading what it did…</p></div>
+              <p class="muted">{T("Loading what it did…")}</p></div>
             """
         );
         return $"""
@@ -105,10 +110,7 @@ internal static class RunView
               <code class="muted">{run.Cause.Function}()</code>{target}{Status(run.Status)}
               <div class="row end grow">{Buttons(visit, listed, title, obstacle)}</div></div>
               <div>{steps}</div><div>{OutcomeOf(visit, listed)}
-                {When(
-                obstacle is not null && run.Status == RunStatus.Failed,
-                $"<p class=\"muted\">{obstacle}</p>"
-            )}</div>
+                {(obstacle is not null && run.Status == RunStatus.Failed ? Remark(obstacle) : None)}</div>
               {When(visit.SeesCluster, Details(visit, listed))}</li>
             """;
     }
@@ -118,7 +120,7 @@ internal static class RunView
     {
         long number = visit.Number("run") ?? 0;
         ListedRun run = await visit.Client.Runs.FindAsync(number, visit.Cancellation)
-            ?? throw Visit.NotFound("This run is no longer kept.");
+            ?? throw Visit.NotFound(T("This run is no longer kept."));
         IReadOnlyList<RunStep> steps;
         try
         {
@@ -126,10 +128,10 @@ internal static class RunView
         }
         catch (ProgramRejectedException)
         {
-            return $"""<p class="muted">What it did cannot be shown. Contact support.</p>""";
+            return Remark(T("What it did cannot be shown. Contact support."));
         }
         if (steps.Count == 0)
-            return $"""<p class="muted">This run is too old to show what it did.</p>""";
+            return Remark(T("This run is too old to show what it did."));
         // The run's own row says what it waits for.
         Html calls = Each(
             steps.Where(step =>
@@ -147,18 +149,21 @@ internal static class RunView
             && steps.Any(step => step.Kind == RunStepKind.Wait)
             && steps.Any(step => step.Kind == RunStepKind.Output);
         Html notes = $"""
-            {When(isCut, $"<p>Only its first {RunStepReader.MaxSteps} steps are shown.</p>")}
-            {When(mayShareOutput, $"<p>Other runs of this subject may have printed some of this while it waited.</p>")}
+            {When(isCut, $"<p>{T($"Only its first {RunStepReader.MaxSteps} steps are shown.")}</p>")}
+            {When(mayShareOutput, $"<p>{T("Other runs may have printed some of this while it waited.")}</p>")}
             """;
         Html source = Each(lines, line => $"""
                 <div class="line"><span class="number" title="{line.Location}">{line.Location!.Line}</span>
                   <code>{line.Text}</code></div>
                 """);
-        string which = lines.Length < ProgramHistory.MaxLines ? "The lines" : $"The first {lines.Length} lines";
+        string which =
+            lines.Length < ProgramHistory.MaxLines
+                ? T("The lines that it took")
+                : T($"The first {lines.Length} lines that it took");
         return $"""
             <ul>{calls}</ul><div class="muted">{notes}</div>
             <details class="lines" {(didNothing ? "open" : "")}>
-              <summary>{When(didNothing, $"It sent nothing. ")}{which} that it took</summary>
+              <summary>{When(didNothing, $"{T("It sent nothing.")} ")}{which}</summary>
               <div class="source" data-python tabindex="0">{source}</div></details>
             """;
     }
@@ -177,20 +182,22 @@ internal static class RunView
 
     /// <summary>Says in a few words why a run has not succeeded; empty if it has.</summary>
     public static Html SummaryOf(Visit visit, ListedRun listed) =>
-        listed switch
+        listed.Run.Status switch
         {
-            { WaitsUntil: { } until } => $"until {Period.Clock(until)}",
-            { Run.Status: RunStatus.Failed or RunStatus.Retried or RunStatus.Dismissed } =>
-                $"{visit.Wording.Of(listed.Run.Outcome)}",
-            { Run.Status: RunStatus.Cancelled or RunStatus.Skipped or RunStatus.Waiting } =>
-                $"{ReasonOf(visit, listed.Run)}",
+            _ when listed.WaitsUntil is { } until => H($"until {Period.Clock(until)}"),
+            RunStatus.Failed or RunStatus.Retried or RunStatus.Dismissed => English(
+                visit.Wording.Of(listed.Run.Outcome)
+            ),
+            RunStatus.Cancelled or RunStatus.Skipped or RunStatus.Waiting => ReasonOf(visit, listed.Run),
             _ => None,
         };
 
-    private static string ReasonOf(Visit visit, ProgramRun run) =>
+    private static Html About(string subject) => $"<b>{Invisible.Escape(subject)}</b>";
+
+    private static Html ReasonOf(Visit visit, ProgramRun run) =>
         run.Outcome == DeploymentStates.WasDisabled
-            ? "The automation was turned off."
-            : visit.Wording.OfService(run.Outcome);
+            ? H($"The automation was turned off.")
+            : English(visit.Wording.OfService(run.Outcome));
 
     /// <summary>Renders what only an operator needs of a run.</summary>
     private static Html Details(Visit visit, ListedRun listed)
@@ -200,37 +207,38 @@ internal static class RunView
         Html instance = listed.Run.HasStarted
             ? Anchor(visit.Link("program", ("name", listed.Program)), name)
             : $"{name}";
+        string duration = Duration((run.EndedAt ?? DateTimeOffset.UtcNow) - run.StartedAt);
         Html input = When(
             run.Cause.Input.Length > 0,
-            Fact(run.Cause.Trigger == "Event" ? "Data" : "Arguments", Invisible.Escape(run.Cause.Input))
+            Fact(run.Cause.Trigger == "Event" ? T("Data") : T("Arguments"), Invisible.Escape(run.Cause.Input))
         );
         return $"""
-            <details class="data"><summary>Details</summary><dl class="facts">{Fact("Instance", instance)}
-              {Fact("Duration", Duration((run.EndedAt ?? DateTimeOffset.UtcNow) - run.StartedAt))}{input}</dl></details>
+            <details class="data"><summary>{T("Details")}</summary><dl class="facts">{Fact(T("Instance"), instance)}
+              {Fact(T("Duration"), duration)}{input}</dl></details>
             """;
     }
 
     private static Html Step(Visit visit, RunStep step)
     {
-        string label = step switch
+        (string kind, string label) = step switch
         {
-            { Error: not null } => "Failed",
-            { Kind: RunStepKind.Output } => "Printed",
-            { Kind: RunStepKind.Wait } => "Waited",
-            { IsPending: true } => "Doing",
-            { Kind: RunStepKind.Read } => "Read",
-            _ => "Did",
+            { Error: not null } => ("Failed", T("Failed")),
+            { Kind: RunStepKind.Output } => ("Printed", T("Printed")),
+            { Kind: RunStepKind.Wait } => ("Waited", T("Waited")),
+            { IsPending: true } => ("Doing", T("Doing")),
+            { Kind: RunStepKind.Read } => ("Read", T("Read")),
+            _ => ("Did", T("Did")),
         };
-        Html result = When(
-            step.Result is not (null or "None") && step.Kind != RunStepKind.Wait,
-            $""" <span class="muted">→ {step.Result}</span>"""
-        );
+        Html result =
+            step.Result is null or "None" || step.Kind == RunStepKind.Wait ? None
+            : Wording.StatusOf(step.Text, step.Result) is { } status ? (Html)$": {status}"
+            : $""" <span class="muted">→ {step.Result}</span>""";
         Html error = When(step.Error is not null, $""" <span class="error">{visit.Wording.Of(step.Error)}</span>""");
         Html text = step.DueAt is { } due
-            ? (Html)$"Set a timer for {Period.Clock(due)}"
+            ? H($"Set a timer for {Period.Clock(due)}")
             : $"{visit.Wording.Of(step.Text)}";
         return $"""
-            <li data-kind="{label}"><span class="kind">{label}</span>
+            <li data-kind="{kind}"><span class="kind">{label}</span>
               <pre class="grow">{text}{result}{error}</pre>
               {(step.Time is { } time ? Period.Clock(time) : None)}</li>
             """;
@@ -241,27 +249,28 @@ internal static class RunView
         ProgramRun run = listed.Run;
         Html traceback = When(
             run.Traceback.Length > 0,
-            $"<details><summary>Where it failed</summary><pre>{visit.Wording.Of(run.Traceback)}</pre></details>"
+            $"<details><summary>{T("Where it failed")}</summary><pre>{visit.Wording.Of(run.Traceback)}</pre></details>"
         );
-        Html until = listed.WaitsUntil is { } end ? (Html)$"Waits until {Period.Clock(end)} ({Time(end)})" : $"Waits";
+        Html until =
+            listed.WaitsFor?.Contains("rate limit", StringComparison.Ordinal) == true
+                ? H($"Waits for its turn at another service")
+            : listed.WaitsUntil is { } end ? H($"Waits until {Period.Clock(end)} ({Time(end)})")
+            : H($"Waits");
         Html place = listed.WaitingLine is [_, ..] line
             ? (Html)$"<pre>{line}</pre>"
-            : $"<div>{visit.Wording.OfService(listed.WaitsFor ?? run.Outcome)}</div>";
-        Html limit = When(
-            listed.WaitsFor?.Contains("rate limit", StringComparison.Ordinal) == true,
-            $" for its turn at another service"
-        );
+            : $"<div>{English(visit.Wording.OfService(listed.WaitsFor ?? run.Outcome))}</div>";
         return run.Status switch
         {
-            RunStatus.Failed => Notice($"<strong>{visit.Wording.Of(run.Outcome)}</strong>{traceback}", "bad"),
-            RunStatus.Waiting => Notice($"<strong>{until}{limit}</strong>{place}", "warn"),
-            RunStatus.Queued =>
-                $"""<p class="muted">It has not started, because {visit.Wording.OfQueued(listed.WaitsFor!)}.</p>""",
-            RunStatus.Succeeded => When(
-                run.Outcome is not ("" or "None"),
-                $"""<p class="muted">Returned <code>{run.Outcome}</code></p>"""
+            RunStatus.Failed => Notice(
+                $"<strong lang=\"en\">{visit.Wording.Of(run.Outcome)}</strong>{traceback}",
+                "bad"
             ),
-            _ => $"""<p class="muted">{SummaryOf(visit, listed)}</p>""",
+            RunStatus.Waiting => Notice($"<strong>{until}</strong>{place}", "warn"),
+            RunStatus.Queued => Remark(H($"It has not started, because {visit.Wording.OfQueued(listed.WaitsFor!)}.")),
+            RunStatus.Succeeded => run.Outcome is "" or "None"
+                ? None
+                : Remark(H($"Returned <code>{run.Outcome}</code>")),
+            _ => Remark(SummaryOf(visit, listed)),
         };
     }
 
@@ -273,20 +282,20 @@ internal static class RunView
         if (run.Run.Status == RunStatus.Queued)
         {
             string discard = visit.Link("discard", ("id", run.Run.Cause.EventId), ("program", run.Program));
-            return Button(discard, "Cancel", $"Keep “{title}” from handling this event?", "small");
+            return Button(discard, T("Cancel"), T($"Keep “{title}” from handling this event?"), "small");
         }
         // The application has gone on without the answer of a failed ask, so there is nothing to repair.
         if (run.Run.Status != RunStatus.Failed || EventNames.IsAsk(run.Run.Cause.EventType))
             return debug;
         string question = EventNames.IsOwnName(run.Program)
-            ? "Give up on this run? It will not be completed."
-            : $"Give up on the failed runs of {PlainName(run.Program, title)}? They will not be completed.";
+            ? T("Give up on this run? It will not be completed.")
+            : T($"Give up on the failed runs of {PlainName(run.Program, title)}? They will not be completed.");
         Html dismiss = When(
             run.Run.IsOpenFailure,
-            Button(visit.Link("dismiss", ("name", run.Program)), "Dismiss", question, "small")
+            Button(visit.Link("dismiss", ("name", run.Program)), T("Dismiss"), question, "small")
         );
         Html anew = When(
-            obstacle is not (NoHeir or ChildEnded),
+            obstacle != NoHeir && obstacle != ChildEnded,
             RedeliveryActions.RenderAnewButton(visit, run, "small")
         );
         // No retry continues a send.
@@ -294,7 +303,7 @@ internal static class RunView
             return $"{debug}{dismiss}{anew}";
         Html retry = AskButton(
             visit.Link("try-retry", ("name", run.Program), ("run", ~run.Run.Key), ("listed", run.Number)),
-            "Retry…",
+            T("Retry…"),
             "small primary"
         );
         return $"{debug}{dismiss}{retry}";

@@ -7,11 +7,6 @@ namespace Iridium.Dashboard.Pages;
 /// <summary>A tenant's webhooks with what has arrived, as a part of Connections.</summary>
 internal static class WebhooksView
 {
-    private static readonly (string Value, string Text)[] Senders =
-    [
-        .. WebhookScheme.All.Select(scheme => (scheme, NameOf(scheme))),
-    ];
-
     public static async Task<Html> RenderAsync(Visit visit)
     {
         string? api = await FindApiAsync(visit);
@@ -23,9 +18,10 @@ internal static class WebhooksView
         Html rows = Each(webhooks, one => Row(visit, one));
         Html form =
             !visit.Can(IridiumRoles.Deploy) ? None
-            : api is null ? $"""<footer class="muted">Webhooks are not enabled here. Ask your administrator.</footer>"""
+            : api is null
+                ? $"""<footer class="muted">{T("Webhooks are not enabled here. Ask your administrator.")}</footer>"""
             : Form(visit, webhooks.FirstOrDefault(one => one.Name == visit.Text("webhook")));
-        Html list = rows.IsEmpty ? Empty($"You have no webhooks.") : $"<ul>{rows}</ul>";
+        Html list = rows.IsEmpty ? Empty(H($"You have no webhooks.")) : $"<ul>{rows}</ul>";
         return $"""<section class="card" id="webhooks"><div>{list}</div>{form}</section>""";
     }
 
@@ -52,7 +48,7 @@ internal static class WebhooksView
             api: null,
             visit.Cancellation
         );
-        return Done($"The webhook {saved.Name} is saved. Copy its address above, and give it to the sender.");
+        return Done(H($"The webhook {saved.Name} is saved. Copy its address above, and give it to the sender."));
 
         string? FieldOf(string scheme, string name) => verify == scheme ? visit.Optional(name) : null;
     }
@@ -60,7 +56,7 @@ internal static class WebhooksView
     public static async Task<Html> DeleteAsync(Visit visit)
     {
         await visit.Client.DeleteWebhookAsync(visit.Name, visit.Cancellation);
-        return Done($"The webhook {visit.Name} was deleted.");
+        return Done(H($"The webhook {visit.Name} was deleted."));
     }
 
     /// <summary>
@@ -77,12 +73,12 @@ internal static class WebhooksView
     private static string NameOf(string scheme) =>
         scheme switch
         {
-            "standard" => "Standard Webhooks or Svix",
+            "standard" => T("Standard Webhooks or Svix"),
             "github" => "GitHub",
             "gitlab" => "GitLab",
             "microsoft-graph" => "Microsoft Graph",
-            "hmac" => "Another, with an HMAC signature",
-            "none" => "Anyone who knows the address",
+            "hmac" => T("Another, with an HMAC signature"),
+            "none" => T("Anyone who knows the address"),
             _ => char.ToUpperInvariant(scheme[0]) + scheme[1..],
         };
 
@@ -90,38 +86,42 @@ internal static class WebhooksView
     {
         (string name, WebhookActivity activity) = (webhook.Name, webhook.Activity!);
         string type = EventNames.WebhookPrefix + name;
-        string question = $"Delete the webhook {name}? Its address stops working, and a new one gets another.";
+        string question = T($"Delete the webhook {name}? Its address stops working, and a new one gets another.");
         Html buttons = When(
             visit.Can(IridiumRoles.Deploy),
             $"""
-            {LinkButton(visit.Link("editor", ("event", type)), "Start a script", "small")}
-            {LinkButton(visit.Link("connections", ("webhook", name)), "Change", "small")}
-            {Button(visit.Link("delete-webhook", ("name", name)), "Delete", question, "small danger")}
+            {LinkButton(visit.Link("editor", ("event", type)), T("Start a script"), "small")}
+            {LinkButton(visit.Link("connections", ("webhook", name)), T("Change"), "small")}
+            {Button(visit.Link("delete-webhook", ("name", name)), T("Delete"), question, "small danger")}
             """
         );
         Html address = When(
             webhook.Url is not null,
             $"""
             <div class="row address"><code class="grow">{webhook.Url}</code>
-              <button class="small" data-copy="{webhook.Url}">Copy</button></div>
+              <button class="small" data-copy="{webhook.Url}">{T("Copy")}</button></div>
             """
         );
         Html deliveries = Each(activity.Recent, one => $"""
                 <li><a class="grow clip" href="{visit.Link("activity", ("event", one.Id))}"><code>{one.Id}</code></a>
-                  {Muted(one.IsDuplicate ? "(duplicate)" : null)}{Muted(Bytes(one.Bytes))}{Time(one.Time)}</li>
+                  {Muted(one.IsDuplicate ? T("(duplicate)") : null)}{Muted(Bytes(one.Bytes))}{Time(one.Time)}</li>
                 """);
-        Html recent = $"""<details><summary>Latest deliveries</summary><ul class="list">{deliveries}</ul></details>""";
+        Html recent = $"""
+            <details><summary>{T("Latest deliveries")}</summary><ul class="list">{deliveries}</ul></details>
+            """;
         Html rejection = When(
             activity.LastRejection is not null,
-            Fact("Latest rejection", visit.Wording.OfService(activity.LastRejection))
+            Fact(T("Latest rejection"), English(visit.Wording.OfService(activity.LastRejection)))
         );
         return $"""
             <li class="webhook" data-path="{name}"><div class="row"><strong>{name}</strong>
               {Badge(NameOf(webhook.Verify), webhook.Verify == "none" ? "warn" : "info")}
               <div class="row end grow">{buttons}</div></div>
               {address}
-              <dl class="facts">{Fact("Event", RunView.TypeOf(type))}{Fact("Accepted", activity.Accepted)}
-                {Fact("Duplicates", activity.Duplicates)}{Fact("Rejected", activity.Rejected)}{rejection}</dl>
+              <dl class="facts">{Fact(T("Event"), RunView.TypeOf(type))}
+                {Fact(T("Accepted"), activity.Accepted.ToString("N0", Culture))}
+                {Fact(T("Duplicates"), activity.Duplicates.ToString("N0", Culture))}
+                {Fact(T("Rejected"), activity.Rejected.ToString("N0", Culture))}{rejection}</dl>
               {When(!deliveries.IsEmpty, recent)}</li>
             """;
     }
@@ -133,23 +133,24 @@ internal static class WebhooksView
         Html previous = When(
             changed is not null,
             $"""
-            <label class="grow" data-for="{signed}">Also accept this one (optional)
+            <label class="grow" data-for="{signed}">{T("Also accept this one (optional)")}
               <input name="previous" type="password" autocomplete="new-password"></label>
             """
         );
         Html fields = $"""
-            {NameField("webhook", changed?.Name, "payments")}{Choice("Sender", "verify", Senders, changed?.Verify)}
-            <label class="grow" data-for="{signed}">The sender's signing secret
+            {NameField("webhook", changed?.Name, "payments")}
+            {Choice(T("Sender"), "verify", WebhookScheme.All.Select(one => (one, NameOf(one))), changed?.Verify)}
+            <label class="grow" data-for="{signed}">{T("The sender's signing secret")}
               <input name="signing" type="password" autocomplete="new-password"
                 {When(changed is not null, $"autofocus")}></label>{previous}
-            {FieldFor("meta", "Verify token, which you also give to Meta", "token", null)}
-            {FieldFor("hmac", "Header of the signature", "header", hmac?.Header, "X-Signature")}
-            {FieldFor("hmac", "Text before the signature", "prefix", hmac?.Prefix)}
-            {FieldFor("hmac", "Encoding: hex or base64", "encoding", hmac?.Encoding, "hex")}
-            {FieldFor("hmac", "Hash: sha256, sha1 or sha512", "algorithm", hmac?.Algorithm, "sha256")}
-            {FieldFor("hmac", "Text before a signed time", "timestamp", hmac?.TimestampPrefix)}
+            {FieldFor("meta", T("Verify token, which you also give to Meta"), "token", null)}
+            {FieldFor("hmac", T("Header of the signature"), "header", hmac?.Header, "X-Signature")}
+            {FieldFor("hmac", T("Text before the signature"), "prefix", hmac?.Prefix)}
+            {FieldFor("hmac", T("Encoding: hex or base64"), "encoding", hmac?.Encoding, "hex")}
+            {FieldFor("hmac", T("Hash: sha256, sha1 or sha512"), "algorithm", hmac?.Algorithm, "sha256")}
+            {FieldFor("hmac", T("Text before a signed time"), "timestamp", hmac?.TimestampPrefix)}
             """;
-        string title = changed is null ? "Add a webhook" : $"Change {changed.Name}";
-        return FoldedForm(visit.Link("set-webhook"), title, isOpen: changed is not null, fields, "Save the webhook");
+        string title = changed is null ? T("Add a webhook") : T($"Change {changed.Name}");
+        return FoldedForm(visit.Link("set-webhook"), title, isOpen: changed is not null, fields, T("Save the webhook"));
     }
 }

@@ -23,6 +23,15 @@ internal static class Hosting
         // end-snippet
     }
 
+    public static void Translate(WebApplicationBuilder builder)
+    {
+        // begin-snippet: translate-console
+        builder.Services.AddLocalization();
+        WebApplication app = builder.Build();
+        app.UseRequestLocalization("en", "de");
+        // end-snippet
+    }
+
     public static void UsePostgreSql(WebApplicationBuilder builder)
     {
         // begin-snippet: tutorial-cluster
