@@ -148,6 +148,7 @@ internal sealed class ProgramCompiler(Func<string, PythonModule?> find, ProgramF
             return;
         new DeclaredValueCheck(index, new DeclaredValues(index, Declarations, handlers), Declarations).Run();
         AssignmentCheck.Run(index, handlers);
+        EnvironmentCheck.Run(index);
         new InstanceCheck(index, handlers, new HookCheck(index, Declarations, host?.WritingNames ?? [])).Run();
         _connections.AddRange(new ConnectionReader(index).Read().Take(ErrorList.MaxErrors - _connections.Count));
     }
