@@ -93,6 +93,9 @@ public sealed record Deployment
     /// </summary>
     public DateTimeOffset? NextOccurrence { get; init; }
 
+    /// <summary>Whether its code is an edit of the recipe that has its name.</summary>
+    internal bool WasRecipe { get; init; }
+
     /// <summary>Returns whether an occurrence has waited for over a minute, although the state allows it.</summary>
     internal bool IsOverdue(DateTimeOffset now) =>
         State == DeploymentState.Active && NextOccurrence < now.AddMinutes(-1);

@@ -129,6 +129,13 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return grants with { HttpHosts = grants.HttpHosts ?? defaults };
     }
 
+    /// <summary>Returns <see cref="TenantConnections.AdviseOn"/> for a deployment of this tenant.</summary>
+    internal async Task<Func<Uri, string?>> GetUrlCheckAsync(Grants ofDeployment, CancellationToken cancellationToken)
+    {
+        Grants grants = await GetGrantsAsync(cancellationToken).ConfigureAwait(false);
+        return url => new TenantConnections(tenant, grants, Secrets: []).AdviseOn(url, ofDeployment);
+    }
+
     public async Task<IReadOnlyList<WebhookDescription>> ListWebhooksAsync(
         CancellationToken cancellationToken = default
     )

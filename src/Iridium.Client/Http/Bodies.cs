@@ -28,6 +28,12 @@ internal sealed record LinkRequest
 
     public bool Once { get; init; }
 
+    public string? Title { get; init; }
+
+    public string? Text { get; init; }
+
+    public string? Button { get; init; }
+
     /// <summary>A duration such as <c>2h</c>, or a number of seconds.</summary>
     public JsonElement? ExpiresIn { get; init; }
 
@@ -40,6 +46,9 @@ internal sealed record LinkRequest
             Function = function,
             Arguments = JsonElement.Parse(JsonArguments.Write(arguments, options?.NamedArguments) ?? "[]"),
             Once = options?.Once ?? false,
+            Title = options?.Title,
+            Text = options?.Text,
+            Button = options?.Button,
         };
     }
 }

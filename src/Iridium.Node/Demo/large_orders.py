@@ -7,8 +7,8 @@ from host import OrderPlaced
 from iridium import Event, on, setting
 from shop import send_mail
 
-AMOUNT: Decimal = setting(Decimal("95"), "Smallest order to report, in euros")
-RECIPIENTS: list[str] = setting(["owner@example.com"], "Who gets the mail")
+AMOUNT: Decimal = setting(Decimal("95"), "Smallest order to report, in euros", min=0)
+RECIPIENTS: list[str] = setting(["owner@example.com"], "Who gets the mail", required=True)
 
 
 @on("order.placed")

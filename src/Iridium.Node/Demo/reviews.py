@@ -4,7 +4,7 @@ from host import OrderPlaced
 from iridium import Event, on, setting
 from shop import send_mail
 
-MINUTES: int = setting(1, "Minutes until the customer is asked")
+MINUTES: int = setting(1, "Minutes until the customer is asked", min=0)
 
 
 @on("order.placed")

@@ -5,7 +5,7 @@ from iridium import Event, on, setting
 from shop import send_voucher
 
 MINIMUM: Decimal = setting(Decimal("80"), "Smallest order that earns a voucher, in euros")
-PERCENT: int = setting(10, "Discount, in percent")
+PERCENT: int = setting(10, "Discount, in percent", min=1, max=100)
 
 
 @on("order.placed")

@@ -43,7 +43,7 @@ internal sealed partial class FunctionCompiler
         At(call.Span);
         Emit(Opcode.Prelude, callee, d: StringConstant(SettingReader.PreludeFunction));
         LoadConstant((long)Setting.FirstIndex - number, arguments);
-        LoadConstant(setting.Default, arguments + 1);
+        LoadConstant(setting.StandIn, arguments + 1);
         LoadConstant(setting.Type, arguments + 2);
         Emit(Opcode.Callv, callee, 3, 0, -1);
         _top = callee + 1;

@@ -70,7 +70,7 @@ internal sealed class ScheduleReader(SourceModule module, Origins origins, Immut
         {
             null => "@on takes either a type of events or a schedule; use a second @on for both",
             "cron" or "tz" => $"{option}= must be a literal string, a setting, a name that has only such a value, "
-                + "or an f-string of those",
+                + "or an f-string of those, as in f\"{AT.minute} {AT.hour} * * *\"",
             "every" => "every= must be a positive constant of up to 300 years, such as 3600 or timedelta(hours=1), "
                 + "in which a number can be a setting",
             _ => "the options of a schedule are per=\"subject\", and overlap=\"skip\", \"queue\" or \"allow\"",
@@ -97,7 +97,7 @@ internal sealed class ScheduleReader(SourceModule module, Origins origins, Immut
         )
             return null;
         UsedSettings.Add(found.Name);
-        return !found.IsList && types.Contains(found.Type) ? JsonElement.Parse(found.Value) : null;
+        return !found.IsList && types.Contains(found.Type) ? JsonElement.Parse(found.Chosen ?? found.StandIn) : null;
     }
 
     /// <summary>Evaluates a string, such as <c>f"0 {HOUR} * * *"</c>.</summary>
@@ -106,8 +106,18 @@ internal sealed class ScheduleReader(SourceModule module, Origins origins, Immut
     {
         if (_stepsLeft-- <= 0)
             return null;
-        if (SettingOf(expression, "str", isField ? "int" : "str") is { } value)
+        if (SettingOf(expression, "str", isField ? "int" : "ZoneInfo") is { } value)
             return value.ToString();
+        if (
+            isField
+            && expression is Expression.Attribute { Id: "hour" or "minute" } part
+            && SettingOf(part.Value, "time") is { } time
+        )
+            return $"{time}".Split(':')[part.Id == "hour" ? 0 : 1] switch
+            {
+                ['0', var digit] => $"{digit}",
+                var digits => digits,
+            };
         return origins.ValueOf(expression) switch
         {
             Expression.Constant { Value: string text } => text,

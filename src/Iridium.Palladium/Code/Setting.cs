@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Iridium.Palladium.Errors;
+using Iridium.Palladium.Library.Modules.Dates;
 
 namespace Iridium.Palladium.Code;
 
@@ -40,12 +41,58 @@ internal sealed record Setting(
     /// </summary>
     public const int FirstIndex = -1_000_000;
 
-    public static readonly ImmutableArray<string> Types = ["str", "int", "float", "bool", "Decimal"];
+    public static readonly ImmutableArray<string> Types =
+    [
+        "str",
+        "int",
+        "float",
+        "bool",
+        "Decimal",
+        "Url",
+        "ZoneInfo",
+        "time",
+    ];
+
+    /// <summary>Whether its value cannot be <see cref="Empty"/>. Its default can, and then needs a choice.</summary>
+    public bool IsRequired { get; init; }
+
+    /// <summary>The least that the value, or each item, can be; null if there is no bound.</summary>
+    public string? Minimum { get; init; }
+
+    /// <summary>The most that the value, or each item, can be; null if there is no bound.</summary>
+    public string? Maximum { get; init; }
 
     /// <summary>The value that a deployment has been given; null if it follows the default.</summary>
     public string? Chosen { get; init; }
 
     public string Value => Chosen ?? Default;
+
+    /// <summary>The default of a setting that declares none.</summary>
+    public string Empty =>
+        IsList ? "[]"
+        : Type is "str" or "Url" ? "\"\""
+        : "null";
+
+    /// <summary>
+    /// What code reads while nothing has been chosen. A test imports its module before it chooses values, and
+    /// <c>AT.hour</c> in a decorator would fail for None.
+    /// </summary>
+    public string StandIn =>
+        Default != "null"
+            ? Default
+            : Choices.FirstOrDefault()
+                ?? Minimum
+                ?? Maximum
+                ?? Type switch
+                {
+                    "bool" => "false",
+                    "ZoneInfo" => "\"UTC\"",
+                    "time" => "\"00:00\"",
+                    _ => "1",
+                };
+
+    /// <summary>The setting that an item of the list, a choice or a bound must fit.</summary>
+    private Setting Item => this with { IsList = false, IsRequired = false, Choices = [] };
 
     /// <summary>The characters of JSON in its choices, its default and its chosen value.</summary>
     public long Length => Choices.Sum(choice => (long)choice.Length) + Default.Length + (Chosen?.Length ?? 0);
@@ -56,9 +103,9 @@ internal sealed record Setting(
         && Description.Length <= MaxDescriptionLength
         && Types.Contains(Type)
         && Choices.Length <= MaxChoices
-        && Choices.All(choice => (this with { IsList = false, Choices = [] }).Fit(choice) == choice)
-        && Fit(Default) == Default
-        && Fit(Value) == Value;
+        && Choices.Concat([Minimum, Maximum]).All(item => item is null || Item.Fit(item) == item)
+        && (Fit(Default) == Default || IsRequired && Default == Empty)
+        && (Chosen is null || Fit(Chosen) == Chosen);
 
     /// <summary>Describes the values that fit, to follow "must be".</summary>
     public string Expected
@@ -72,7 +119,17 @@ internal sealed record Setting(
                 "int" => "a whole number",
                 "float" => "a number",
                 "bool" => "true or false",
-                _ => "a decimal number such as 2.50",
+                "Url" => "a web address such as https://example.com/orders, without a user or a password",
+                "ZoneInfo" => "a time zone such as Europe/Berlin",
+                "time" => (Minimum ?? Maximum) is null ? "a time of day such as 08:30" : "a time of day",
+                _ => (Minimum ?? Maximum) is null ? "a decimal number such as 2.50" : "a decimal number",
+            };
+            item += (Minimum?.Trim('"'), Maximum?.Trim('"')) switch
+            {
+                (null, null) => "",
+                (var least, null) => $" of at least {least}",
+                (null, var most) => $" of at most {most}",
+                var (least, most) => $" from {least} to {most}",
             };
             return IsList ? $"a list in which each item is {item}" : item;
         }
@@ -91,6 +148,11 @@ internal sealed record Setting(
         }
     }
 
+    /// <summary>Compares numbers, or times of day, as JSON or without their quotes. A null bound is none.</summary>
+    public static bool IsWithin(string value, string? minimum, string? maximum) =>
+        (minimum is null || KeyOf(value).CompareTo(KeyOf(minimum)) >= 0)
+        && (maximum is null || KeyOf(value).CompareTo(KeyOf(maximum)) <= 0);
+
     /// <summary>Returns the one form in which a value is stored and compared; null if it does not fit.</summary>
     public string? Fit(string json)
     {
@@ -98,7 +160,7 @@ internal sealed record Setting(
         {
             using var document = JsonDocument.Parse(json);
             string? fitted = IsList ? FitList(document.RootElement) : FitOne(document.RootElement);
-            return fitted?.Length <= MaxValueLength ? fitted : null;
+            return fitted?.Length <= MaxValueLength && !IsMissing(fitted) ? fitted : null;
         }
         // The latter is for a string with an unpaired surrogate.
         catch (Exception invalid) when (invalid is JsonException or InvalidOperationException)
@@ -109,9 +171,22 @@ internal sealed record Setting(
 
     /// <summary>Says why a value does not fit, to follow the setting's name.</summary>
     public string Explain(string json) =>
-        json.Length > MaxValueLength
+        IsMissing(json) ? "is required"
+        : json.Length > MaxValueLength
             ? FormattableString.Invariant($"must be {Expected}, with at most {MaxValueLength:N0} characters as JSON")
-            : $"must be {Expected}, not {Excerpt.Of(json)}";
+        : $"must be {Expected}, not {Excerpt.Of(json)}";
+
+    /// <summary>Returns whether a value leaves a required setting empty, or has only spaces.</summary>
+    public bool IsMissing(string json) => IsRequired && json.Replace(" ", "") == Empty;
+
+    /// <summary>Orders 08:30 as 8.30. A double has the range, and a decimal the digits that 2^53 + 1 needs.</summary>
+    private static (double, decimal) KeyOf(string json)
+    {
+        string text = json.Trim('"').Replace(':', '.');
+        _ = double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out double rough);
+        _ = decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out decimal exact);
+        return (rough, exact);
+    }
 
     private string? FitList(JsonElement list)
     {
@@ -126,6 +201,9 @@ internal sealed record Setting(
         FitItem(item) is { } fitted && (Choices.IsEmpty || Choices.Contains(fitted)) ? fitted : null;
 
     private string? FitItem(JsonElement item) =>
+        FitType(item) is { } fitted && IsWithin(fitted, Minimum, Maximum) ? fitted : null;
+
+    private string? FitType(JsonElement item) =>
         (Type, item.ValueKind) switch
         {
             ("str", JsonValueKind.String) => Quote(item.GetString()!),
@@ -137,8 +215,32 @@ internal sealed record Setting(
                 real.ToString("R", CultureInfo.InvariantCulture),
             ("Decimal", JsonValueKind.Number) => FitDecimal(item.GetRawText()),
             ("Decimal", JsonValueKind.String) => FitDecimal(item.GetString()!),
+            ("Url", JsonValueKind.String) => FitUrl(item.GetString()!),
+            ("ZoneInfo", JsonValueKind.String) when RegionZone.Find(item.GetString()!) is { } zone => Quote(zone.Key),
+            // A TimeOnly and Python's str() both write the seconds.
+            ("time", JsonValueKind.String)
+                when TimeOnly.TryParseExact(
+                    item.GetString(),
+                    ["H:mm", "H:mm':00'"],
+                    CultureInfo.InvariantCulture,
+                    DateTimeStyles.None,
+                    out TimeOnly time
+                ) => Quote(time.ToString("HH:mm", CultureInfo.InvariantCulture)),
             _ => null,
         };
+
+    /// <summary>
+    /// Whoever can read the deployment sees the address, so it has no password. <see cref="Uri"/> would also repair
+    /// spaces and backslashes, with which a script could see another host than the one that was checked.
+    /// </summary>
+    private string? FitUrl(string text)
+    {
+        bool isAddress =
+            !text.Any(letter => letter is <= ' ' or '\\')
+            && Uri.TryCreate(text, UriKind.Absolute, out Uri? url)
+            && url is { Scheme: "http" or "https", UserInfo: "" };
+        return isAddress || text.Length == 0 && !IsList ? Quote(text) : null;
+    }
 
     /// <summary>Keeps the digits as they are written, because 2.50 prints differently from 2.5.</summary>
     private static string? FitDecimal(string text)

@@ -26,7 +26,24 @@ internal sealed class SettingReader(SourceModule module)
     /// <summary>Bounds the search through names and aliases, which can refer to each other.</summary>
     private const int MaxDepth = 8;
 
-    private readonly Origins _origins = new(module, name => name is Package or "decimal" or "typing");
+    private static readonly string[] Parameters = ["default", "description", "required", "min", "max"];
+
+    /// <summary>The origin of each of <see cref="Setting.Types"/>.</summary>
+    private static readonly string[] Classes =
+    [
+        "builtins.str",
+        "builtins.int",
+        "builtins.float",
+        "builtins.bool",
+        "decimal.Decimal",
+        "iridium.Url",
+        "zoneinfo.ZoneInfo",
+        "datetime.time",
+    ];
+
+    private readonly Origins _origins = new(module, name =>
+        name is Package or "decimal" or "typing" or "zoneinfo" or "datetime"
+    );
 
     private ILookup<string, Statement.TypeAlias> Aliases =>
         field ??= module.Tree.Body.OfType<Statement.TypeAlias>().ToLookup(alias => alias.Name.Id);
@@ -110,8 +127,25 @@ internal sealed class SettingReader(SourceModule module)
     {
         if (name.Length > Setting.MaxNameLength)
             return Reject(call, $"a setting's name can have {Setting.MaxNameLength} characters", "shorten it");
-        if (BindArguments(call) is not ({ } given, var described))
-            return Reject(call, "setting() takes a default, and then an optional description", $"write `{Example}`");
+        if (
+            BindArguments(call.Arguments, Parameters, positional: 2)
+            is not [var given, var described, var required, var min, var max]
+        )
+            return Reject(
+                call,
+                "setting() takes a default, a description, required=, min= and max=",
+                $"write `{Example}`"
+            );
+        string? isRequired = required is null ? "false" : ReadScalar(required, depth: 0)?.Json;
+        if (isRequired is not ("true" or "false"))
+            return Reject(required!, "required= must be True or False", "write required=True");
+        bool hasHint = hint is not null && OriginOf(hint) != "typing.Final";
+        if (given is null && (isRequired == "false" || !hasHint))
+            return Reject(
+                call,
+                "setting() takes a default, unless it has a type and is required",
+                $"write `{name}: str = setting(description=\"…\", required=True)`"
+            );
         string? description = described is null ? "" : _origins.StringOf(described);
         if (description is not { Length: <= Setting.MaxDescriptionLength })
             return Reject(
@@ -119,25 +153,51 @@ internal sealed class SettingReader(SourceModule module)
                 $"a setting's description must be a literal string of up to {Setting.MaxDescriptionLength} characters",
                 $"write `{Example}`"
             );
-        if (ReadLiteral(given, depth: 0) is not (var json, var inferred))
+        if ((given is null ? ("", "") : ReadLiteral(given, depth: 0)) is not (var json, var inferred))
             return Reject(
-                given,
-                "a setting's default must be a literal: a string, a number, True, False, a Decimal, or a list of those",
-                "write the value itself, such as 7, \"\", [] or Decimal(\"2.50\")"
+                given!,
+                "a setting's default must be a literal, or a list of literals",
+                "write the value itself, such as 7, \"\", [], Decimal(\"2.50\"), time(8, 30) or ZoneInfo(\"UTC\")"
             );
         bool isList = json.StartsWith('[');
-        var untyped = new Setting(name, description, inferred, isList, Choices: [], json);
-        bool hasHint = hint is not null && OriginOf(hint) != "typing.Final";
+        var untyped = new Setting(name, description, inferred, isList, Choices: [], json)
+        {
+            IsRequired = isRequired == "true",
+        };
         if (!hasHint && inferred.Length == 0)
-            return Reject(given, "the type of this list's items is not clear", $"write `{name}: list[str] = …`");
+            return Reject(given!, "the type of this list's items is not clear", $"write `{name}: list[str] = …`");
         if ((hasHint ? WithType(untyped with { IsList = false }, hint!, depth: 0) : untyped) is not { } setting)
             return Reject(
                 hint!,
-                "a setting's type must be str, int, float, bool, Decimal, a Literal, or a list of one of those",
-                "import Decimal from decimal and Literal from typing, and give a Literal values of one type"
+                "a setting's type must be str, int, float, bool, Decimal, Url, ZoneInfo, time, a Literal, "
+                    + "or a list of one of those",
+                "import it from decimal, iridium, zoneinfo, datetime or typing, and give a Literal values of one type"
             );
+        if (WithBounds(setting, min, max) is not { } bounded)
+            return Reject(
+                (min ?? max)!,
+                "min= and max= must be numbers or times of the setting's type, and min= cannot exceed max=",
+                "write them as in setting(7, \"Days\", min=1, max=90)"
+            );
+        return given is null || bounded.IsMissing(json)
+            ? bounded with
+            {
+                Default = bounded.Empty,
+            }
+            : WithDefault(bounded, given, inferred);
+    }
+
+    private Setting? WithDefault(Setting setting, Expression given, string inferred)
+    {
+        (string name, string json) = (setting.Name, setting.Default);
         // JSON cannot tell these apart, but Python does: "2.50" is no Decimal, and 0.1 is not exactly one.
-        bool isOtherType = (setting.Type, inferred) is ("Decimal", "str" or "float") or ("str", "Decimal");
+        bool isOtherType =
+            inferred != setting.Type
+            && (setting.Type, inferred)
+                is
+                    ("Decimal" or "ZoneInfo" or "time", "str" or "float")
+                    or
+                    (_, "Decimal" or "ZoneInfo" or "time");
         if (!isOtherType && setting.Fit(json) is { } fitted)
             return setting with { Default = fitted };
         return Reject(
@@ -145,28 +205,40 @@ internal sealed class SettingReader(SourceModule module)
             isOtherType
                 ? $"the default of `{name}` is a {inferred}, but its type is {setting.Type}"
                 : $"the default of `{name}` {setting.Explain(json)}",
-            setting.Type == "Decimal" ? "write it as in Decimal(\"2.50\")" : "change the default, or the type"
+            setting.Type is "Decimal" or "ZoneInfo" or "time"
+                ? "write it as in Decimal(\"2.50\"), ZoneInfo(\"UTC\") or time(8, 30)"
+                : "change the default, or the type"
         );
     }
 
-    /// <returns>No default if the arguments do not fit the function.</returns>
-    private static (Expression? Default, Expression? Description) BindArguments(Expression.Call call)
+    /// <returns>Null if the setting cannot have the bounds.</returns>
+    private Setting? WithBounds(Setting setting, Expression? min, Expression? max)
     {
-        var bound = new Expression?[2];
-        foreach ((int place, Argument argument) in call.Arguments.Index())
+        if ((min ?? max) is null)
+            return setting;
+        if (setting is not { Type: "int" or "float" or "Decimal" or "time", Choices: [] })
+            return null;
+        (string? least, string? most) = (BoundOf(min), BoundOf(max));
+        bool isValid = least != "" && most != "" && Setting.IsWithin((least ?? most)!, null, most);
+        return isValid ? setting with { Minimum = least, Maximum = most } : null;
+
+        string? BoundOf(Expression? bound) =>
+            bound is null ? null : (setting with { IsList = false }).Fit(ReadScalar(bound, depth: 0)?.Json ?? "") ?? "";
+    }
+
+    /// <returns>The argument of each parameter, or null for it; null if the arguments do not fit.</returns>
+    private static Expression?[]? BindArguments(ImmutableArray<Argument> arguments, string[] parameters, int positional)
+    {
+        var bound = new Expression?[parameters.Length];
+        foreach ((int place, Argument argument) in arguments.Index())
         {
-            int parameter = argument switch
-            {
-                { Kind: ArgumentKind.Positional } => place,
-                { Name: "default" } => 0,
-                { Name: "description" } => 1,
-                _ => bound.Length,
-            };
-            if (parameter >= bound.Length || bound[parameter] is not null)
-                return default;
+            bool isPositional = argument.Kind == ArgumentKind.Positional && place < positional;
+            int parameter = isPositional ? place : Array.IndexOf(parameters, argument.Name);
+            if (parameter < 0 || bound[parameter] is not null)
+                return null;
             bound[parameter] = argument.Value;
         }
-        return (bound[0], bound[1]);
+        return bound;
     }
 
     /// <summary>Returns a literal as JSON, and its type; for a list, that of all its items, or else none.</summary>
@@ -196,15 +268,8 @@ internal sealed class SettingReader(SourceModule module)
     private (string Json, string Type)? ReadScalar(Expression expression, int depth)
     {
         expression = _origins.ValueOf(expression);
-        if (expression is Expression.Call { Arguments: [{ Kind: ArgumentKind.Positional } only] } call)
-            return OriginOf(call.Function) == "decimal.Decimal" && depth < MaxDepth
-                ? ReadScalar(only.Value, depth + 1) switch
-                {
-                    (var quoted, "str") => (quoted, "Decimal"),
-                    (var digits, "int") => ($"\"{digits}\"", "Decimal"),
-                    _ => null,
-                }
-                : null;
+        if (expression is Expression.Call call)
+            return depth == 0 ? ReadConstructor(call) : null;
         if (expression is Expression.Constant { Value: string text })
         {
             string start = text[..Math.Min(text.Length, Setting.MaxValueLength)];
@@ -222,6 +287,25 @@ internal sealed class SettingReader(SourceModule module)
         // With its point, 1.0 does not pass for an int.
         string real = value.Float.ToString("R", CultureInfo.InvariantCulture);
         return (real.AsSpan().ContainsAny('.', 'E') ? real : $"{real}.0", "float");
+    }
+
+    private (string Json, string Type)? ReadConstructor(Expression.Call call)
+    {
+        string? origin = OriginOf(call.Function);
+        string[] parameters = origin == "datetime.time" ? ["hour", "minute"] : [""];
+        if (BindArguments(call.Arguments, parameters, parameters.Length) is not { } bound)
+            return null;
+        return (origin, bound.Select(one => one is null ? ("0", "int") : ReadScalar(one, depth: 1)).ToArray()) switch
+        {
+            ("decimal.Decimal", [(var quoted, "str")]) => (quoted, "Decimal"),
+            ("decimal.Decimal", [(var digits, "int")]) => ($"\"{digits}\"", "Decimal"),
+            ("zoneinfo.ZoneInfo", [(var quoted, "str")]) => (quoted, "ZoneInfo"),
+            ("datetime.time", [(var hour, "int"), (var minute, "int")]) => (
+                $"\"{hour}:{minute.PadLeft(2, '0')}\"",
+                "time"
+            ),
+            _ => null,
+        };
     }
 
     /// <returns>Null if a setting cannot have the type.</returns>
@@ -246,14 +330,7 @@ internal sealed class SettingReader(SourceModule module)
                 ("typing.Literal", _) => WithChoices(setting, [index]),
                 _ => null,
             };
-        if (
-            OriginOf(hint)
-            is "builtins.str"
-                or "builtins.int"
-                or "builtins.float"
-                or "builtins.bool"
-                or "decimal.Decimal"
-        )
+        if (Classes.Contains(OriginOf(hint)))
             return setting with { Type = OriginOf(hint)!.Split('.')[1] };
         if (hint is not Expression.Name name)
             return null;
@@ -283,10 +360,11 @@ internal sealed class SettingReader(SourceModule module)
         ?? expression switch
         {
             Expression.Name name when module.Names.Binding.Contains(name.Id) => null,
-            Expression.Name { Id: "Decimal" } when module.StarSources.Contains("decimal") => "decimal.Decimal",
             Expression.Name { Id: "Literal" or "List" or "Final" or "Annotated" } name
                 when module.StarSources.Contains("typing") => $"typing.{name.Id}",
-            Expression.Name name => $"builtins.{name.Id}",
+            Expression.Name name => Array.Find(Classes, one =>
+                one.Split('.') is [var source, var id] && id == name.Id && module.StarSources.Contains(source)
+            ) ?? $"builtins.{name.Id}",
             _ => null,
         };
 

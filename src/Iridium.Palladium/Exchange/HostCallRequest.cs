@@ -77,7 +77,11 @@ internal abstract record HostCallRequest
     /// <param name="Program">Null for the program itself.</param>
     /// <param name="Lifetime">Null for the default.</param>
     public sealed record Link(string? Program, string Function, byte[] Arguments, TimeSpan? Lifetime, bool IsOnce)
-        : HostCallRequest;
+        : HostCallRequest
+    {
+        /// <summary>The texts of its page, each empty for the default.</summary>
+        public (string Title, string Text, string Button) Page { get; init; } = ("", "", "");
+    }
 
     public sealed record End(string Program, bool FreesName = false) : HostCallRequest
     {
@@ -124,7 +128,10 @@ internal abstract record HostCallRequest
                     Bytes(1),
                     given[2].String
                 ),
-                "link" => new Link(given[1].String, Text(2), Bytes(3), Duration(4), given[5].Bits != 0),
+                "link" => new Link(given[1].String, Text(2), Bytes(3), Duration(4), given[5].Bits != 0)
+                {
+                    Page = (Text(6), Text(7), Text(8)),
+                },
                 "end" => new End(Text(0), given[1].Bits != 0),
                 _ => throw new InvalidCastException(),
             };

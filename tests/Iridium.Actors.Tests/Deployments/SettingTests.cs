@@ -9,10 +9,11 @@ namespace Iridium.Actors.Tests.Deployments;
 public sealed class SettingTests : EventTest
 {
     private const string Imports = """
-        from datetime import timedelta
+        from datetime import time, timedelta
         from decimal import Decimal
         from typing import Literal
-        from iridium import setting
+        from zoneinfo import ZoneInfo
+        from iridium import Url, setting
 
         """;
 
@@ -40,6 +41,19 @@ public sealed class SettingTests : EventTest
         def daily(event): pass
         @on(every=timedelta(minutes=MINUTES))
         def often(event): note("often")
+        """;
+
+    private const string Limited = """
+        URL: Url = setting("")
+        NAME = setting("Ada", required=True)
+        TAGS = setting(["a"], required=True)
+        DAYS = setting([7], min=1, max=9007199254740992)
+        FEE = setting(Decimal("1"), max=Decimal("2.50"))
+        AT = setting(time(9), min=time(6), max=time(18, 30))
+        ZONE = setting(ZoneInfo("UTC"))
+        def show(): return f"{AT!r} {ZONE.key} {FEE}"
+        @on(cron=f"{AT.minute} {AT.hour} * * *", tz=ZONE)
+        def daily(event): pass
         """;
 
     private DeploymentHandle App => Client.GetDeploymentHandle("app");
@@ -112,6 +126,95 @@ public sealed class SettingTests : EventTest
 
         Assert.StartsWith(message, error.Message);
         Assert.Single(await App.ListVersionsAsync());
+    }
+
+    [Theory]
+    [InlineData("NAME", "  ", "is required.")]
+    [InlineData("TAGS", new string[0], "is required.")]
+    [InlineData("DAYS", new[] { 3, 0 }, "must be a list in which each item is a whole number from 1 to")]
+    [InlineData("DAYS", new[] { 9007199254740993 }, "must be a list in which each item is a whole number from 1 to")]
+    [InlineData("FEE", "2.51", "must be a decimal number of at most 2.50, not")]
+    [InlineData("FEE", "0,02", "must be a decimal number")]
+    [InlineData("AT", "18:31", "must be a time of day from 06:00 to 18:30, not")]
+    [InlineData("AT", "08:00:30", "must be a time of day")]
+    [InlineData("ZONE", "Berlin", "must be a time zone such as Europe/Berlin, not")]
+    [InlineData("URL", "example.com/orders", "must be a web address")]
+    [InlineData("URL", "file:///etc/passwd", "must be a web address")]
+    [InlineData("URL", "https://ada:password@example.com/", "must be a web address")]
+    [InlineData("URL", "https://example.com/a b", "must be a web address")]
+    [InlineData("URL", "http://10.1.2.3/", "leads to 10.1.2.3, which scripts may not reach")]
+    public async Task A_value_outside_the_limits_of_its_setting_is_rejected(string name, object value, string problem)
+    {
+        var atFirst = await Assert.ThrowsAsync<ArgumentException>(() => DeployWithAsync(Limited, (name, value)));
+        await DeployWithAsync(Limited);
+        var later = await Assert.ThrowsAsync<ArgumentException>(() => SetAsync((name, value)));
+
+        Assert.StartsWith($"The setting '{name}' {problem}", atFirst.Message);
+        Assert.Equal(atFirst.Message, later.Message);
+    }
+
+    [Fact]
+    public async Task A_time_and_a_zone_reach_running_code_and_its_schedule()
+    {
+        await DeployWithAsync(Limited);
+        Assert.Equal("datetime.time(9, 0) UTC 1", await ShowAsync());
+
+        Deployment changed = await SetAsync(("AT", new TimeOnly(18, 30)), ("ZONE", "Asia/Tokyo"), ("FEE", 2.5m));
+
+        Assert.Equal("datetime.time(18, 30) Asia/Tokyo 2.5", await ShowAsync());
+        Assert.Equal(("30 18 * * *", "Asia/Tokyo"), (changed.Triggers[0].Cron, changed.Triggers[0].TimeZone));
+        DeploymentSetting at = changed.Settings.Single(one => one.Type == "time");
+        Assert.Equal(("18:30", "06:00", "18:30"), ($"{at.Value}", $"{at.Min}", $"{at.Max}"));
+    }
+
+    [Theory]
+    [InlineData("int", 3)]
+    [InlineData("str", "a")]
+    [InlineData("ZoneInfo", "UTC")]
+    [InlineData("list[Literal['a', 'b']]", new[] { "b" })]
+    public async Task A_required_setting_without_a_default_needs_a_value_and_keeps_it(string type, object value)
+    {
+        string source = $"X: {type} = setting(required=True)";
+
+        var missing = await Assert.ThrowsAsync<DeploymentRejectedException>(() => DeployWithAsync(source));
+        await DeployWithAsync(source, ("X", value));
+        Deployment edited = await DeployWithAsync(source + "\n# edited");
+        var reset = await Assert.ThrowsAsync<ArgumentException>(() => SetAsync(("X", null)));
+
+        Assert.Equal("The setting 'X' is required.", missing.Reason);
+        Assert.Equal(missing.Reason, reset.Message);
+        Assert.Equal((2, true), (edited.Version, edited.Settings[0].IsRequired));
+    }
+
+    [Fact]
+    public async Task A_new_url_needs_the_grants_and_one_that_stays_blocks_no_deploy()
+    {
+        const string Code = "URLS: list[Url] = setting([])";
+        Task GrantAsync(params string[] hosts) =>
+            new IridiumTenants(Client.Context).SetGrantsAsync(Client.Tenant, new Grants { HttpHosts = hosts });
+        Task<Deployment> ChooseAsync(params string[] urls) => SetAsync(("URLS", urls));
+        await GrantAsync("a.example", "b.example");
+        await Client.DeployAsync(
+            "app",
+            Source(Imports + Code, "app.py"),
+            new() { Grants = new() { HttpHosts = ["a.example", "c.example"] } }
+        );
+
+        var ofDeployment = await Assert.ThrowsAsync<ArgumentException>(() => ChooseAsync("https://b.example"));
+        var ofTenant = await Assert.ThrowsAsync<ArgumentException>(() =>
+            ChooseAsync("https://a.example", "https://c.example/key")
+        );
+        var ofDefault = await Assert.ThrowsAsync<DeploymentRejectedException>(() =>
+            DeployWithAsync("URL: Url = setting('https://c.example')")
+        );
+        await Assert.ThrowsAsync<ArgumentException>(() => ChooseAsync("https://\u200d\u00e9-.\ufffd.example"));
+        await ChooseAsync("https://a.example/orders");
+        await GrantAsync();
+
+        Assert.Contains("this deployment's grants", ofDeployment.Message);
+        Assert.Contains("leads to c.example, which scripts may not reach; check the address, or ask", ofTenant.Message);
+        Assert.Contains("leads to c.example", ofDefault.Reason);
+        Assert.Equal(3, (await DeployWithAsync(Code + "\n# edited")).Version);
     }
 
     [Fact]

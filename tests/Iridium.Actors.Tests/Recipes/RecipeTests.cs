@@ -305,6 +305,23 @@ public sealed class RecipeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_update_with_a_new_required_setting_waits_for_its_value()
+    {
+        await InstallAsync(await StartAsync(1, First), "a");
+
+        TestNode node = await ReleaseAsync(_nodes[0], 2, $"{Second}\nTO: str = setting(required=True)");
+        await WaitForRolloutAsync(node);
+
+        Assert.Equal(
+            ["a: The update to version 2 was not applied. The setting 'TO' is required."],
+            await ListBehindAsync(node)
+        );
+        await Assert.ThrowsAsync<DeploymentRejectedException>(() => InstallAsync(node, "b"));
+        var options = new DeployOptions { Settings = new Dictionary<string, object?> { ["TO"] = "ada" } };
+        Assert.Equal(2, (await node.Client.ForTenant("a").InstallRecipeAsync(Name, options)).RecipeVersion);
+    }
+
+    [Fact]
     public async Task A_check_at_the_top_level_limits_a_setting()
     {
         TestNode node = await StartAsync(1, $"{First}\nassert 1 <= DAYS <= 90");

@@ -26,6 +26,27 @@ public sealed class RolloutCommandTests(DaemonTenant node) : IClassFixture<Daemo
     }
 
     [Fact]
+    public async Task A_setting_is_checked_against_its_limits_which_the_list_shows()
+    {
+        const string Source = """
+            from datetime import time
+            from iridium import setting
+            AT: time = setting(required=True, min=time(6))
+            FEE = setting(1.5, max=300)
+            """;
+        string file = node.Folder.File("limited.py", Source);
+
+        Assert.Contains("'AT' is required", (await node.RunAsync("deploy", file)).Errors);
+        await RunAsync("deploy", file, "--set", "AT=8:30");
+
+        Assert.Contains(
+            "'FEE' must be a number of at most 300",
+            (await node.RunAsync("settings", "limited", "FEE=2,75")).Errors
+        );
+        Assert.Matches("AT +\"08:30\" +null +time, required, min=06:00", await RunAsync("settings", "limited"));
+    }
+
+    [Fact]
     public async Task Settings_are_chosen_listed_and_reset()
     {
         const string Source = """

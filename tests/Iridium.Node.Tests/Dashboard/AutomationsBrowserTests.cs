@@ -148,6 +148,27 @@ public sealed class AutomationsBrowserTests(BillingHost host) : IClassFixture<Bi
     }
 
     [Fact]
+    public async Task A_comma_that_is_typed_into_a_number_is_its_decimal_mark()
+    {
+        IridiumClient client = host.Application.Acme.ForTenant("fabrikam");
+        await client.DeployAsync("fees", new ProgramSource(EachControl, "fees.py"));
+        await using DashboardTab tab = await OpenAsync("fabrikam");
+        await tab.FollowAsync("a", "Settings");
+
+        await tab.Page.EvaluateExpressionAsync("document.querySelector('[name=\"setting:FEE\"]').select()");
+        await tab.Page.TypeAsync("[name='setting:FEE']", "2,75");
+        await tab.ReviewAsync("automation-controls");
+        await PressAsync(tab, "#settings button", "Save");
+        await tab.ShowsAsync("#versions", "Changed: Fee");
+
+        Assert.Equal(
+            ["Ada", "", "7", "2.75", "0.5", "09:00", "US/Eastern"],
+            (await client.GetDeploymentAsync("fees"))!.Settings.Select(one => $"{one.Value}")
+        );
+        tab.AssertNoProblems();
+    }
+
+    [Fact]
     public async Task A_customer_installs_an_update_that_was_held_back_and_returns_to_the_recipe_after_an_edit()
     {
         IridiumClient client = host.Application.Acme.ForTenant("litware");
@@ -167,7 +188,7 @@ public sealed class AutomationsBrowserTests(BillingHost host) : IClassFixture<Bi
 
         await client.DeployAsync("dunning", new ProgramSource(Reminders + "\n# Edited", "dunning.py"));
         await tab.Page.ReloadAsync();
-        await tab.FollowAsync(".automation h2 a", "dunning");
+        await tab.FollowAsync(".automation h2 a", "Remind late payers");
         await tab.ReviewAsync("automation-edited");
         await tab.FollowAsync("a", "Use the recipe…");
         await tab.ShowsAsync("form", "This replaces your own code");

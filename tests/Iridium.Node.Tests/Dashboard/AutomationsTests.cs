@@ -485,7 +485,7 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
             await http.PostAsync("settings?name=all&version=1", Form([.. fields, ("setting:COUNT", "1")]))
         ).EnsureSuccessStatusCode();
 
-        Assert.Contains("\"How many\" needs a whole number", TextOf(await wrong.Content.ReadAsStringAsync()));
+        Assert.Contains("“How many” needs a whole number", TextOf(await wrong.Content.ReadAsStringAsync()));
         Assert.Equal(
             """['\'">', 1, 0.25, Decimal('2.10'), False, 2, [3, 14], ['sms', 'mail']]""",
             await client.GetProgram("all").CallAsync<string>("read", [])
@@ -498,6 +498,50 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
             HttpStatusCode.Conflict,
             (await http.PostAsync("settings?name=all&version=1", Form(("setting:COUNT", "2")))).StatusCode
         );
+    }
+
+    [Fact]
+    public async Task An_automation_that_only_has_the_name_of_a_recipe_does_not_get_its_title()
+    {
+        using HttpClient http = await host.LogInAsync("namesake");
+        await host.Application.Acme.ForTenant("namesake").DeployAsync("dunning", new ProgramSource("x = 1", "own.py"));
+
+        Assert.Contains("<title>dunning", await http.GetStringAsync("automation?name=dunning"));
+    }
+
+    [Theory]
+    [InlineData("FEE", "2,75", "2.75")]
+    [InlineData("RATE", " 2,75", "2.75")]
+    [InlineData("FEE", "2.750", "2.750")]
+    [InlineData("FEE", "2,750", "“Fee” needs a number")]
+    [InlineData("FEE", "1,234.5", "“Fee” needs a number")]
+    [InlineData("DAYS", "2,75", "“Days” needs a whole number")]
+    [InlineData("DAYS", "91", "“Days” is out of range. From 1 to 90. You entered “91”")]
+    [InlineData("AT", "07:15", "07:15")]
+    [InlineData("ZONE", "Europe/Berlin", "Europe/Berlin")]
+    [InlineData("NAME", " ", "The setting “Name” is required.")]
+    [InlineData("URL", "http://10.1.2.3", "The setting “Address” leads to 10.1.2.3, which scripts may not reach")]
+    public async Task The_form_saves_a_value_as_it_was_meant_or_names_its_field(
+        string name,
+        string typed,
+        string result
+    )
+    {
+        string tenant = $"t{Guid.NewGuid():N}";
+        IridiumClient client = host.Application.Acme.ForTenant(tenant);
+        using HttpClient http = await host.LogInAsync(tenant);
+        await client.DeployAsync("all", new ProgramSource(EachControl, "all.py"));
+
+        using HttpResponseMessage reply = await http.PostAsync(
+            "settings?name=all&version=1",
+            Form(($"setting:{name}", typed))
+        );
+
+        Deployment saved = (await client.GetDeploymentAsync("all"))!;
+        if (saved.Version > 1)
+            Assert.Equal(result, $"{saved.Settings.Single(one => one.Name == name).Value}");
+        else
+            Assert.Contains(result, TextOf(await reply.Content.ReadAsStringAsync()));
     }
 
     [Fact]
@@ -620,6 +664,7 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
         );
         string install = AddressesIn(form, "action")
             .Single(link => link.StartsWith("install?", StringComparison.Ordinal));
+        Assert.Contains($"<title>{recipe.Title}", page);
         Assert.Contains("value=\"23\"", form);
         Assert.Contains("your own automation", await PostAsync(http, $"install?name={recipe.Name}"));
         await PostAsync(http, install, ($"setting:{days}", "23"));

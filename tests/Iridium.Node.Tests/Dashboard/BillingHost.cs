@@ -74,6 +74,25 @@ public sealed class BillingHost : IAsyncLifetime
             print("Booked", event.subject)
         """;
 
+    public const string EachControl = """
+        from datetime import time
+        from decimal import Decimal
+        from zoneinfo import ZoneInfo
+        from iridium import Url, on, setting
+
+        NAME = setting("Ada", "Name", required=True)
+        URL: Url = setting("", "Address")
+        DAYS = setting(7, "Days", min=1, max=90)
+        FEE = setting(Decimal("1.50"), "Fee", min=0)
+        RATE = setting(0.5, "Rate")
+        AT = setting(time(9), "Time")
+        ZONE = setting(ZoneInfo("US/Eastern"), "Zone")
+
+
+        @on(cron=f"{AT.minute} {AT.hour} * * *", tz=ZONE)
+        def daily(event): pass
+        """;
+
     public BillingHost() => Application = new DashboardHost { AddProduct = AddBilling };
 
     [Description("An invoice, with its customer and its total.")]

@@ -7,6 +7,7 @@ public sealed class SettingReaderTests
     /// <summary>One line, so that a case begins in line 2.</summary>
     private const string Imports =
         "import decimal, iridium, typing; from decimal import Decimal; from iridium import on, setting; "
+        + "from datetime import time; from iridium import Url; from zoneinfo import ZoneInfo; "
         + "from typing import Annotated, Final, List, Literal, Optional\n";
 
     [Theory]
@@ -29,6 +30,17 @@ public sealed class SettingReaderTests
     [InlineData("from iridium import setting as option\nWEEK = 7\nX = option(WEEK)", "7")]
     [InlineData("X = iridium.setting(1)\nclass C:\n X = 2\n def f(self, X): self.setting = X", "1")]
     [InlineData("from math import *\nX: list[int] = setting([1])", "[1]")]
+    [InlineData("X = setting(time(8, 5), max=time(hour=12))", "datetime.time(8, 5)")]
+    [InlineData("X = setting([ZoneInfo('Asia/Tokyo')])", "[zoneinfo.ZoneInfo(key='Asia/Tokyo')]")]
+    [InlineData("X: Url = setting('https://a.example/b')", "'https://a.example/b'")]
+    [InlineData("X: iridium.Url = setting('')", "''")]
+    [InlineData("X: Url = setting(required=True)", "''")]
+    [InlineData("X: list[int] = setting([], required=True)", "[]")]
+    [InlineData("X: Decimal = setting(required=True, min=Decimal('0.50'))", "Decimal('0.50')")]
+    [InlineData(
+        "X: time = setting(required=True)\n@on(cron=f'{X.minute} {X.hour} * * *')\ndef f(e): pass",
+        "datetime.time(0, 0)"
+    )]
     public void Without_a_node_a_setting_has_its_default(string source, string expected) =>
         Assert.Equal(expected, Run(Imports + source));
 
@@ -36,6 +48,7 @@ public sealed class SettingReaderTests
     public void Star_imports_work_and_another_function_of_that_name_is_left_alone()
     {
         Assert.Equal("'a'", Run("from iridium import *\nfrom typing import *\nX: Literal['a'] = setting('a')"));
+        Assert.Equal("''", Run("from iridium import *\nX: Url = setting('')"));
         Assert.Equal("[2]", Run("import iridium\ndef setting(n): return 2 * n\nX = [setting(1)]"));
     }
 
@@ -45,7 +58,20 @@ public sealed class SettingReaderTests
     [InlineData("X = setting(1) * 2", 2, "whole value of one top-level variable")]
     [InlineData("X = Y = setting(1)", 2, "whole value of one top-level variable")]
     [InlineData("X = setting()", 2, "takes a default")]
-    [InlineData("X = setting(1, 'd', min=0)", 2, "takes a default")]
+    [InlineData("X = setting(1, 'd', step=1)", 2, "takes a default")]
+    [InlineData("X = setting(1, 'd', True)", 2, "takes a default")]
+    [InlineData("X = setting(required=True)", 2, "unless it has a type and is required")]
+    [InlineData("X = setting(1, required=1)", 2, "must be True or False")]
+    [InlineData("X = setting(0, min=1, max=9)", 2, "must be a whole number from 1 to 9, not 0")]
+    [InlineData("X = setting(1, min=2, max=1)", 2, "min= cannot exceed max=")]
+    [InlineData("X = setting(1, min=0.5)", 2, "of the setting's type")]
+    [InlineData("X = setting('a', max=3)", 2, "must be numbers or times")]
+    [InlineData("X = setting(time(24))", 2, "must be a time of day")]
+    [InlineData("X = setting(time(8, 0, 30))", 2, "default must be a literal")]
+    [InlineData("X = setting(ZoneInfo('Mars/Base'))", 2, "must be a time zone")]
+    [InlineData("X: ZoneInfo = setting('UTC')", 2, "is a str, but its type is ZoneInfo")]
+    [InlineData("X: str = setting(time(8))", 2, "is a time, but its type is str")]
+    [InlineData("X: Url = setting('Where to send it')", 2, "must be a web address")]
     [InlineData("X = setting(1, 2)", 2, "description must be a literal string")]
     [InlineData("X = setting(None)", 2, "default must be a literal")]
     [InlineData("X = setting(len('a'))", 2, "default must be a literal")]

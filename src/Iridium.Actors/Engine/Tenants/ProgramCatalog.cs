@@ -129,6 +129,7 @@ internal sealed class ProgramCatalog(StoreSession session, TenantRegistry tenant
             NextOccurrence = ScheduleState.Parse(record.Schedules).Min(schedule => schedule.Next),
             RolledBackTo = template.RolledBackTo > 0 ? template.RolledBackTo : null,
             RecipeVersion = template.RecipeVersion > 0 ? template.RecipeVersion : null,
+            WasRecipe = template.WasRecipe,
             RecipeProblem = record.RecipeProblem,
             Author = template.Author.Length > 0 ? template.Author : null,
             Note = template.Note.Length > 0 ? template.Note : null,

@@ -53,6 +53,18 @@ internal sealed record TenantConnections(string Tenant, Grants Grants, string[] 
                 .SelectMany(file => file.OrderBy(warning => warning.Line)),
         ];
 
+    /// <summary>Says what to do about a URL that the grants do not allow; null if they do.</summary>
+    /// <exception cref="UriFormatException">Its host has no ASCII form.</exception>
+    public string? AdviseOn(Uri url, Grants ofDeployment)
+    {
+        if (FindMissingGrant(url, ofDeployment) is not { } grant)
+            return null;
+        string advice = FindMissingGrant(url, new Grants()) is null
+            ? $"add it to this deployment's grants; `iridium deploy --grant {grant}=...` sets them"
+            : $"ask your administrator to allow it; `iridium tenants grants {Tenant} {grant}=...` sets the hosts";
+        return $"check the address, or {advice}";
+    }
+
     private SourceError? CheckSecret(ConnectionUse use)
     {
         if (Secrets.Contains(use.Name))
@@ -71,16 +83,12 @@ internal sealed record TenantConnections(string Tenant, Grants Grants, string[] 
         // The name comes from a worker. IdnHost throws for some hosts that are not ASCII.
         if (!System.Text.Ascii.IsValid(use.Name) || !Uri.TryCreate(use.Name, UriKind.Absolute, out Uri? url))
             return null;
-        if (FindMissingGrant(url, ofDeployment) is not { } grant)
+        if (AdviseOn(url, ofDeployment) is not { } advice)
             return null;
-        string host = Excerpt.Of(url.Authority);
-        string advice = FindMissingGrant(url, new Grants()) is null
-            ? $"add it to this deployment's grants; `iridium deploy --grant {grant}=...` sets them"
-            : $"ask your administrator to allow it; `iridium tenants grants {Tenant} {grant}=...` sets the hosts";
         return use.Place with
         {
-            Message = $"this script may not reach {host}, so the request fails",
-            Hint = $"check the address, or {advice}",
+            Message = $"this script may not reach {Excerpt.Of(url.Authority)}, so the request fails",
+            Hint = advice,
         };
     }
 

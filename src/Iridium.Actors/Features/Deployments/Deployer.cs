@@ -328,7 +328,12 @@ internal sealed class Deployer(
         model ??= previous?.Template ?? new Template { Kind = (int)ProgramKind.Service };
         Template? chooser = rolledBackTo > 0 ? model : previous?.Template;
         TenantTools tools = await node.ToolsOfAsync(tenant, name).ConfigureAwait(false);
-        summary = await new SettingChooser(name, options.Settings, tools, cancellationToken)
+        // A rollback keeps the current grants, so that it never brings back one that was taken away.
+        string grants = options.Grants?.ToStored() ?? previous?.Template.Grants ?? "";
+        Func<Uri, string?> adviseOn = await new IridiumClient(tenant, context)
+            .GetUrlCheckAsync(Grants.FromStored(grants), cancellationToken)
+            .ConfigureAwait(false);
+        summary = await new SettingChooser(name, options.Settings, adviseOn, tools, cancellationToken)
             .ApplyAsync(blob, summary, kept: chooser?.ParsedSettings ?? [])
             .ConfigureAwait(false);
         var template = Template.For(summary, blob.Hash, image.File, model.ProgramKind);
@@ -345,8 +350,7 @@ internal sealed class Deployer(
         template.Warnings.AddRange(warnings);
         RecipeRules.SetOrigin(template, options.RecipeVersion, model, previous?.Template);
         Sign(template, options);
-        // A rollback keeps the current grants, so that it never brings back one that was taken away.
-        template.Grants = options.Grants?.ToStored() ?? previous?.Template.Grants ?? "";
+        template.Grants = grants;
         template.ExpireAfter = options.ExpireAfter is { } idle
             ? (long)Math.Ceiling(idle.TotalMilliseconds)
             : previous?.Template.ExpireAfter ?? 0;

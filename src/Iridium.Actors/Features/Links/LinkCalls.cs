@@ -33,6 +33,9 @@ internal sealed class LinkCalls(ClientContext context)
             Arguments = Google.Protobuf.ByteString.CopyFromUtf8(request.Arguments?.GetRawText() ?? "[]"),
             IsJson = true,
             IsOnce = request.Once,
+            Title = request.Title ?? "",
+            Text = request.Text ?? "",
+            Button = request.Button ?? "",
             Token = maker?.Id ?? "",
         };
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);

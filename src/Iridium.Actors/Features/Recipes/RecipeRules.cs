@@ -59,6 +59,7 @@ internal static class RecipeRules
     {
         bool isSameCode = version.SourceHash == basis.SourceHash;
         version.RecipeVersion = installed ?? (isSameCode ? basis.RecipeVersion : 0);
+        version.WasRecipe = version.RecipeVersion == 0 && (basis.RecipeVersion > 0 || basis.WasRecipe);
         // Without this, the next rollout would undo a rollback at once, or after the next change of a setting.
         int highest = Math.Max(latest?.RecipeVersion ?? 0, latest?.WithdrawnRecipeVersion ?? 0);
         version.WithdrawnRecipeVersion = version.RecipeVersion > 0 && highest > version.RecipeVersion ? highest : 0;

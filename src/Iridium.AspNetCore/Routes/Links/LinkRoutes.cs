@@ -103,7 +103,7 @@ internal sealed class LinkRoutes(IServiceProvider services)
         if (!LinkPage.IsWantedBy(context.Request))
             return problem.WriteAsync(context.Response);
         problem.WriteHeaders(context.Response);
-        return LinkPage.WriteAsync(context.Response, "That did not work", problem.Message);
+        return LinkPage.WriteProblemAsync(context.Response, problem);
     }
 
     /// <summary>Returns a form as an object. A field that occurs several times has an array.</summary>
@@ -182,12 +182,8 @@ internal sealed class LinkRoutes(IServiceProvider services)
         return await holder.Links.BindAsync(link, request.Cancellation) ?? throw Gone;
     }
 
-    private async Task OpenAsync(ApiRequest request)
-    {
-        LinkContent link = await RequireAliveAsync(request);
-        string label = char.ToUpperInvariant(link.Function[0]) + link.Function[1..].Replace('_', ' ');
-        await LinkPage.WriteAsync(request.Context.Response, label, "Press the button to confirm.", hasButton: true);
-    }
+    private async Task OpenAsync(ApiRequest request) =>
+        await LinkPage.WriteQuestionAsync(request.Context.Response, await RequireAliveAsync(request));
 
     private async Task UseAsync(ApiRequest request)
     {
@@ -200,11 +196,7 @@ internal sealed class LinkRoutes(IServiceProvider services)
         string? retryKey = request.Text(CallRoutes.IdempotencyKey);
         CallId id = await new LinkCalls(Node).SendAsync(link, arguments, isForm, retryKey, request.Cancellation);
         if (LinkPage.IsWantedBy(context.Request))
-            await LinkPage.WriteAsync(
-                context.Response,
-                "Thank you",
-                "That has been received. You can close this page."
-            );
+            await LinkPage.WriteReceiptAsync(context.Response, link);
         else
             await request.WriteAsync(new AcceptedCall(id.ToString()));
     }

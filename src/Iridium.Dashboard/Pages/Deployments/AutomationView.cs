@@ -22,7 +22,8 @@ internal sealed record AutomationView(
 
     /// <summary>Returns what every page of the console calls an automation: its recipe's title, or its name.</summary>
     public static string TitleOf(Deployment automation, IEnumerable<Recipe> recipes) =>
-        recipes.FirstOrDefault(one => one.Name == automation.Recipe)?.Title ?? automation.Name;
+        recipes.FirstOrDefault(one => one.Name == (automation.WasRecipe ? automation.Name : automation.Recipe))?.Title
+        ?? automation.Name;
 
     /// <inheritdoc cref="TitleOf(Deployment, IEnumerable{Recipe})"/>
     public static async Task<string> ReadTitleAsync(Visit visit, string name)

@@ -73,7 +73,10 @@ internal static class RecipePage
         foreach (DeploymentSetting setting in recipe.Settings)
             values.TryAdd(setting.Name, null);
         options = options with { Settings = values };
-        await visit.Client.InstallRecipeAsync(recipe.Name, options, visit.Cancellation);
+        await SettingsForm.WithLabelsAsync(
+            visit.Client.InstallRecipeAsync(recipe.Name, options, visit.Cancellation),
+            recipe.Settings
+        );
         visit.SetLocation(visit.Link("automations"));
         return None;
     }

@@ -32,13 +32,16 @@ internal static class SettingArguments
         return Parse(words, Iridium.Actors.Features.Deployments.DeploymentSettings.Of(module.Settings));
     }
 
-    /// <summary>Returns a setting's type as Python writes it.</summary>
+    /// <summary>Returns a setting's type and its limits as Python writes them.</summary>
     public static string TypeOf(DeploymentSetting setting)
     {
         string item = setting.Choices.IsEmpty
             ? setting.Type
             : $"Literal[{string.Join(", ", setting.Choices.Select(choice => choice.GetRawText()))}]";
-        return setting.IsList ? $"list[{item}]" : item;
+        return (setting.IsList ? $"list[{item}]" : item)
+            + (setting.IsRequired ? ", required" : "")
+            + (setting.Min is { } min ? $", min={min}" : "")
+            + (setting.Max is { } max ? $", max={max}" : "");
     }
 
     /// <param name="text">A JSON array, or items between commas.</param>
@@ -54,7 +57,7 @@ internal static class SettingArguments
     private static object ItemOf(string text, string? type) =>
         type switch
         {
-            "str" or "Decimal" => text,
+            "str" or "Decimal" or "Url" or "ZoneInfo" or "time" => text,
             "bool" when bool.TryParse(text, out bool truth) => truth,
             _ => JsonOf(text),
         };

@@ -221,6 +221,11 @@ def read_setting(index, default, type_name):
         from decimal import Decimal as convert
     elif type_name == "float":
         convert = float
+    elif type_name == "ZoneInfo":
+        from zoneinfo import ZoneInfo as convert
+    elif type_name == "time":
+        from datetime import time
+        convert = time.fromisoformat
     else:
         return value
     return [convert(item) for item in value] if isinstance(value, list) else convert(value)

@@ -26,6 +26,9 @@ internal sealed partial class LinkContent
             Function = request.Function,
             Arguments = request.Arguments.ToByteString(),
             IsOnce = request.IsOnce,
+            Title = request.Page.Title,
+            Text = request.Page.Text,
+            Button = request.Page.Button,
         };
 
     /// <summary>Checks what its maker has chosen, and sets its expiry.</summary>
@@ -44,7 +47,7 @@ internal sealed partial class LinkContent
         if (CalculateSize() > MaxBytes)
             throw new ArgumentException(
                 $"A link holds {MaxBytes:N0} bytes, and this one needs {CalculateSize():N0}. Keep large data in "
-                    + "the program, and refer to it."
+                    + "the program, and refer to it, or shorten the page's text."
             );
         ExpiresAt = (now + (lifetime ?? DefaultLifetime)).ToUnixTimeMilliseconds();
     }

@@ -14,8 +14,17 @@ internal sealed partial class StoredSetting
             Choices = { setting.Choices },
             Default = setting.Default,
             Chosen = setting.Chosen ?? "",
+            IsRequired = setting.IsRequired,
+            Minimum = setting.Minimum ?? "",
+            Maximum = setting.Maximum ?? "",
         };
 
     public Setting ToSetting() =>
-        new(Name, Description, Type, IsList, [.. Choices], Default) { Chosen = Chosen.Length > 0 ? Chosen : null };
+        new(Name, Description, Type, IsList, [.. Choices], Default)
+        {
+            Chosen = Chosen.Length > 0 ? Chosen : null,
+            IsRequired = IsRequired,
+            Minimum = Minimum.Length > 0 ? Minimum : null,
+            Maximum = Maximum.Length > 0 ? Maximum : null,
+        };
 }

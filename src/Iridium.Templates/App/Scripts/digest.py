@@ -2,11 +2,13 @@
 
 Tells you once a day how many orders have come in.
 """
+from datetime import time
+from zoneinfo import ZoneInfo
 from iridium import instance, on, send, setting
 from owner import mail
 
-HOUR: int = setting(9, "The hour of the digest, from 0 to 23")
-ZONE: str = setting("UTC", "Your time zone, such as Europe/Berlin")
+AT: time = setting(time(9, 0), "The time of the digest")
+ZONE: ZoneInfo = setting(ZoneInfo("UTC"), "Your time zone")
 orders = 0
 
 @on("order.placed")
@@ -17,7 +19,7 @@ def add_order():
     global orders
     orders += 1
 
-@on(cron=f"0 {HOUR} * * *", tz=ZONE, per="subject")
+@on(cron=f"{AT.minute} {AT.hour} * * *", tz=ZONE, per="subject")
 def report(event):
     global orders
     mail(f"Orders since the last digest: {orders}.")

@@ -41,7 +41,10 @@ public sealed class RulesTests : IAsyncLifetime
     [Fact]
     public async Task The_digest_counts_the_orders_of_all_buyers()
     {
-        await Acme.InstallRecipeAsync("digest", new() { Settings = new Dictionary<string, object?> { ["HOUR"] = 18 } });
+        await Acme.InstallRecipeAsync(
+            "digest",
+            new() { Settings = new Dictionary<string, object?> { ["AT"] = "18:30" } }
+        );
         await OrderAsync("ada", "tea");
         await OrderAsync("grace", "mug");
 

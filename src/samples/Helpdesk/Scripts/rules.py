@@ -9,7 +9,7 @@ from host import TicketCreated
 from iridium import Event, on, setting, until
 from tickets import add_comment, escalate
 
-HOURS: int = setting(48, "Hours until a ticket without an answer is escalated")
+HOURS: int = setting(48, "Hours until a ticket without an answer is escalated", min=0)
 GREETS: bool = setting(True, "Thank the customer for a new ticket")
 
 status = "waiting for an answer"  # The ticket's page shows this.

@@ -272,7 +272,8 @@ internal sealed class HostCallRunner(
                 + (function.Target?.Length ?? 0)
                 + sizeof(char) * (function.Signature?.Length ?? 0),
             HostCallRequest.Publish publish => publish.Data.Length,
-            HostCallRequest.Link link => link.Arguments.Length,
+            HostCallRequest.Link link => link.Arguments.Length
+                + sizeof(char) * (link.Page.Title.Length + link.Page.Text.Length + link.Page.Button.Length),
             HostCallRequest.Watch watch => watch.Arguments.Length,
             _ => 0,
         };

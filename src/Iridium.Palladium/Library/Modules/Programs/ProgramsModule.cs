@@ -31,13 +31,17 @@ internal static class ProgramsModule
     /// </summary>
     private const int MaxNameLength = 512;
 
+    /// <summary>A link's URL holds the texts of its page. This keeps longer ones from leaving the worker.</summary>
+    private const int MaxLinkPageLength = 2000;
+
     /// <summary>
     /// For editors, and the source of docs/reference/iridium-module.md. <c>start(counter)</c> has the type of the
     /// module, so that wrong calls of its functions are found.
     /// </summary>
     public const string Stub = """"
         from collections.abc import Awaitable, Callable
-        from datetime import datetime, timedelta, tzinfo
+        from datetime import datetime, time, timedelta, tzinfo
+        from decimal import Decimal
         from typing import Any, Generic, Literal, ParamSpec, TypeVar, overload
 
         from . import http as http, testing as testing
@@ -107,7 +111,7 @@ internal static class ProgramsModule
             These five options are not passed to the function.
             """
         def on(type: str | None = None, /, *, per: Literal["subject"] | None = None, serial: bool = False,
-               cron: str | None = None, tz: str = "UTC", every: float | timedelta | None = None,
+               cron: str | None = None, tz: str | tzinfo = "UTC", every: float | timedelta | None = None,
                overlap: Literal["skip", "queue", "allow"] = "skip") -> Callable[[_Handler], _Handler]:
             """Subscribes a top-level function of the main module to a type of events, or with `"ticket.*"` to a prefix.
 
@@ -126,22 +130,29 @@ internal static class ProgramsModule
             call host functions that only read. It cannot wait or have effects, and its changes end with the ask.
             """
 
-        def setting(default: _Data, description: str = "") -> _Data:
+        def setting(default: _Data = ..., description: str = "", *, required: bool = False,
+                    min: float | Decimal | time | None = None, max: float | Decimal | time | None = None) -> _Data:
             """Declares a value that is chosen for each deployment: `DAYS: int = setting(7, "Days until the reminder")`.
 
             Assign it to a top-level variable of the main module. Its type is `str`, `int`, `float`, `bool`, `Decimal`,
-            a `Literal`, or a list of one of those; without a hint, that of the default. The arguments are literals.
+            `Url`, `ZoneInfo`, `time`, a `Literal`, or a list of one of those; without a hint, that of the default. The
+            arguments are literals. A `required` setting cannot be empty, and needs no default. `min` and `max` are
+            inclusive bounds for a number or a time.
             """
+
+        Url = str
+        """The type of a setting whose value is a web address that the grants allow."""
 
         def publish(type: str, data: Any = None, subject: str | None = None) -> str:
             """Publishes an event to the handlers of all of the tenant's deployments, and returns its id."""
 
         def link(function: Callable[..., Any], /, *arguments: Any, expires: float | timedelta = timedelta(days=7),
-                 once: bool = False, **named: Any) -> str:
+                 once: bool = False, title: str = "", text: str = "", button: str = "", **named: Any) -> str:
             """Returns a signed URL that needs no token. A POST to it calls `function` as `send` does.
 
-            The arguments are fixed, and the request's JSON or form adds to them. A GET only shows a button. The link
-            is valid until it expires or its instance ends, and with `once` for one use.
+            The arguments are fixed, and the request's JSON or form adds to them. A GET only shows a page with `title`,
+            `text` and a button whose label is `button`. The link is valid until it expires or its instance ends, and
+            with `once` for one use. These five options are not passed to the function.
             """
 
         def timers() -> list[PendingTimer]:
@@ -304,13 +315,14 @@ internal static class ProgramsModule
                 // The compiler replaces each call that it can read.
                 {
                     "setting",
-                    "default, description=''",
+                    "default=None, description='', *, required=False, min=None, max=None",
                     (ref call) =>
                         call.Raise(
                             ErrorKind.RuntimeError,
                             "setting() works only as the value of a top-level variable in a program's main module"
                         )
                 },
+                { "Url", Classes.Str },
                 { "_handler", "function, /", (ref call) => call[0] },
                 {
                     "publish",
@@ -318,7 +330,11 @@ internal static class ProgramsModule
                     (ref call) =>
                         Ask(ref call, "publish", call.String(0), call[1], call[2].IsNone ? Value.None : call.String(2))
                 },
-                { "link", "function, /, *arguments, expires=None, once=False, **named", Link },
+                {
+                    "link",
+                    "function, /, *arguments, expires=None, once=False, title='', text='', button='', **named",
+                    Link
+                },
                 { "timers", "", (ref call) => Ask(ref call, "timers") },
                 { "until", "predicate, /", (ref call) => TasksModule.InLoop(ref call, "until", call[0]) },
                 { "PendingTimer", PendingTimer.Type },
@@ -384,17 +400,39 @@ internal static class ProgramsModule
             )
             : call.TypeError("send() takes after= or at=, not both");
 
-    private static Value Link(ref NativeCall call) =>
-        Later(
+    private static Value Link(ref NativeCall call)
+    {
+        if ((long)call.String(4).Length + call.String(5).Length + call.String(6).Length > MaxLinkPageLength)
+            return call.ValueError("link(): title=, text= and button= can have 2,000 characters together");
+        // Whoever has the link would choose an argument that its maker believes to have fixed.
+        int unfixed = call.Object<TupleObject>(1).Count;
+        for (int option = 0; option < 3 && call[0].Ref is FunctionObject function; option++)
+        {
+            string name = option switch
+            {
+                0 => "title",
+                1 => "text",
+                _ => "button",
+            };
+            if (call.String(4 + option).Length > 0 && function.Code.Parameters.IndexOf(name) >= unfixed)
+                return call.TypeError(
+                    $"link(): {name}= is for the page, so pass the function's {name} by position, or rename it"
+                );
+        }
+        return Later(
             ref call,
             "link",
             default,
             call[0],
             call[1],
-            call[4],
+            call[7],
             TimerObject.DelayOf(ref call, 2, "link(): expires="),
-            PlainData.Unwrap(call[3]).Bits != 0
+            PlainData.Unwrap(call[3]).Bits != 0,
+            call.String(4),
+            call.String(5),
+            call.String(6)
         );
+    }
 
     private static Value Schedule(ref NativeCall call)
     {

@@ -1,3 +1,4 @@
+using Iridium.Palladium;
 using Microsoft.AspNetCore.Authorization;
 
 namespace Iridium.AspNetCore.Tests.Routes;
@@ -46,6 +47,8 @@ public sealed class LinkTests(LinkApplication app) : IClassFixture<LinkApplicati
         def placed(event): pass
         def make(function, *arguments, **named): return link(globals()[function], *arguments, **named)
         def make_ship(): return link(ship, Line("tea"), day=date(2030, 1, 31))
+        def reply(text): pass
+        def make_with_text(text, *arguments): return link(reply, *arguments, text=text)
         def make_for(key): return link(instance("order", key).approve, 1)
         def state(): return seen
         def leave(delete): end(me(), delete=delete)
@@ -126,6 +129,49 @@ public sealed class LinkTests(LinkApplication app) : IClassFixture<LinkApplicati
         Reply again = await app.SendAsync($"POST {link}", null, Browser);
         Assert.Equal((409, "text/html"), (again.Status, again.MediaType));
         Assert.Contains("already been used", again.Text);
+    }
+
+    [Fact]
+    public async Task A_page_shows_the_texts_of_its_maker_as_text_and_confirms_the_choice()
+    {
+        string ofScript = await MakeAsync(
+            """{"0": "approve", "1": 7, "title": "<i>7", "text": "<b>Tea", "button": "<u>Yes"}"""
+        );
+        var texts = new LinkOptions
+        {
+            Title = "<i>7",
+            Text = "<b>Tea",
+            Button = "<u>Yes",
+        };
+        string ofClient = PathOf($"{await Order.CreateLinkAsync("approve", [8], texts)}");
+
+        foreach (string link in (string[])[ofScript, ofClient])
+        {
+            string question = (await app.SendAsync($"GET {link}")).Is(200).Text;
+            string receipt = (await app.SendAsync($"POST {link}", null, Browser)).Is(202).Text;
+
+            Assert.Matches("&lt;i&gt;7</h1>.*&lt;b&gt;Tea</p>.*<button>&lt;u&gt;Yes</button>", question);
+            Assert.Matches("&lt;i&gt;7</h1>.*“&lt;u&gt;Yes” has been received", receipt);
+            Assert.DoesNotMatch("<[ibu]>|<form", receipt);
+        }
+        Assert.Equal("""[[7,"secret default",""],[8,"secret default",""]]""", await StateAsync());
+    }
+
+    [Fact]
+    public async Task A_text_of_the_page_is_bounded_and_is_not_mistaken_for_a_fixed_argument()
+    {
+        await DeployAsync();
+        Task<string> MakeWithAsync(object?[] arguments, string text) =>
+            Order.CallAsync<string>("make_with_text", [text, .. arguments]);
+
+        var unfixed = await Assert.ThrowsAsync<UncaughtException>(() => MakeWithAsync([], "Hello"));
+        var tooLong = await Assert.ThrowsAsync<UncaughtException>(() =>
+            MakeWithAsync(["fixed"], new string('x', 2001))
+        );
+
+        Assert.Contains("pass the function's text by position", unfixed.Message);
+        Assert.Contains("2,000 characters", tooLong.Message);
+        Assert.Contains("Hello", (await app.SendAsync($"GET {PathOf(await MakeWithAsync(["fixed"], "Hello"))}")).Text);
     }
 
     [Fact]
