@@ -12,7 +12,7 @@ Wish[] wishes = [.. Wish.All.Where(wish => names is [] || names.Contains(wish.Id
 return args switch
 {
     ["serve", ..] => await ServeAsync(),
-    ["wish", _] when wishes is [var wish] => Print(wish.Text),
+    ["wish", _] when wishes is [var wish] => Print(wish.Prompt),
     ["check", ..] => await CheckAsync(),
     _ => Fail("Usage: scripts/dev/wishes serve [ID...] | wish ID | check [ID...]. A set's name stands for its IDs."),
 };

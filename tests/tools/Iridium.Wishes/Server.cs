@@ -81,7 +81,7 @@ public sealed class Server : IAsyncDisposable
         _app.MapIridiumMcp("/mcp");
         foreach (Wish wish in wishes)
         {
-            _app.MapGet($"/wishes/{wish.Id}", () => wish.Text);
+            _app.MapGet($"/wishes/{wish.Id}", () => wish.Prompt);
             _app.MapGet($"/wishes/{wish.Id}/drafts", async () =>
             {
                 await KeepDraftsAsync(wish.Id);

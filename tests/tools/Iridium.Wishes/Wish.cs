@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 
 namespace Iridium.Wishes;
 
@@ -25,8 +26,11 @@ public abstract class Wish
 
     public string Set => GetType().Name[..^2].ToLowerInvariant();
 
-    /// <summary>All that the model is told.</summary>
+    /// <summary>The customer's words, wrapped for the source file.</summary>
     public abstract string Text { get; }
+
+    /// <summary>All that the model is told. It might take a line break in a quoted text for a part of it.</summary>
+    public string Prompt => Regex.Replace(Text.ReplaceLineEndings("\n"), @"(?<!\n)\n(?!\n)", " ");
 
     /// <summary>The automations that are deployed already.</summary>
     public virtual Script[] Existing => [];
