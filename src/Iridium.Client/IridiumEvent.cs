@@ -33,6 +33,12 @@ public sealed record IridiumEvent
     /// <summary>What the event is about: the key of an instance. <see langword="null"/> means the singleton.</summary>
     public string? Subject { get; init; }
 
+    /// <summary>
+    /// The only deployment that gets it, also in a redelivery or a backtest, if it subscribes to the type.
+    /// <see langword="null"/> means all subscribers.
+    /// </summary>
+    public string? Deployment { get; init; }
+
     /// <summary>An event whose id and <see cref="Source"/> were published within seven days is ignored.</summary>
     public string Id { get; init; } = Guid.NewGuid().ToString("N");
 
@@ -78,6 +84,11 @@ public sealed record IridiumEvent
         EventNames.ValidateSource(published.Source);
         if (published.Subject is not null)
             EventNames.ValidateSubject(published.Subject);
+        if (published.Deployment is not null)
+        {
+            Names.ValidateNonEmpty(published.Deployment, null!, "event's deployment");
+            Names.ValidateDeployment(published.Deployment, null!);
+        }
         if (published.Cause?.Length > 3 * Names.MaxBytes)
             throw new ArgumentException(
                 "The event's cause is too long. Pass on the one that Iridium has set, or none."

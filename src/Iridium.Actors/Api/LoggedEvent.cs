@@ -20,6 +20,9 @@ public sealed record LoggedEvent
     /// <inheritdoc cref="IridiumEvent.Subject"/>
     public string? Subject { get; init; }
 
+    /// <inheritdoc cref="IridiumEvent.Deployment"/>
+    public string? Deployment { get; init; }
+
     /// <summary>When it happened.</summary>
     public required DateTimeOffset Time { get; init; }
 

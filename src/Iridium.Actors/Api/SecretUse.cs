@@ -5,8 +5,8 @@ namespace Iridium.Actors;
 
 /// <summary>Where a secret is sent: to one host, perhaps only to some paths, and in one place of the request.</summary>
 /// <remarks>
-/// Set exactly one of <see cref="Header"/>, <see cref="Basic"/>, <see cref="Query"/>, <see cref="Segment"/> and
-/// <see cref="OAuth"/>.
+/// Set exactly one of <see cref="Header"/>, <see cref="Basic"/>, <see cref="Query"/>, <see cref="Segment"/>,
+/// <see cref="OAuth"/> and <see cref="Sign"/>.
 /// </remarks>
 public sealed class SecretUse
 {
@@ -63,6 +63,12 @@ public sealed class SecretUse
     [JsonPropertyName("oauth")]
     public OAuthClient? OAuth { get; init; }
 
+    /// <summary>
+    /// <c>standard</c> to sign each request with the value, as Standard Webhooks specifies, and never send it. The
+    /// value is a key such as <c>whsec_BASE64</c>, or during a rotation two keys with a space between them.
+    /// </summary>
+    public string? Sign { get; init; }
+
     /// <summary>Describes the place in the request, such as <c>header Authorization</c>.</summary>
     [JsonIgnore]
     public string Place =>
@@ -70,6 +76,7 @@ public sealed class SecretUse
         : Basic is not null ? $"basic {Basic}"
         : Query is not null ? $"query {Query}"
         : Segment is not null ? $"segment {Segment}"
+        : Sign is not null ? $"sign {Sign}"
         : $"oauth {OAuth?.ClientId} at {OAuth?.TokenUrl}";
 
     /// <summary>Reads the result of <see cref="ToStored"/>.</summary>

@@ -15,6 +15,10 @@ internal sealed record EventBody
 
     public string? Subject { get; init; }
 
+    /// <inheritdoc cref="IridiumEvent.Deployment"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Deployment { get; init; }
+
     /// <summary>As in RFC 3339. Without an offset it is in UTC.</summary>
     public string? Time { get; init; }
 
@@ -55,6 +59,7 @@ internal sealed record EventBody
             Id = published.Id,
             Source = published.Source,
             Subject = published.Subject,
+            Deployment = published.Deployment,
             Time = published.Time?.ToString("O", CultureInfo.InvariantCulture),
             Depth = published.Depth,
             Cause = published.Cause,
@@ -72,12 +77,13 @@ internal sealed record EventBody
         if (Others?.FirstOrDefault(one => !IsExtension(one.Key, one.Value)).Key is { } stray)
             throw new ArgumentException(
                 $"The event's property '{string.Concat(stray.EnumerateRunes().Take(80))}' is no attribute of a "
-                    + "CloudEvent. Its properties are type, id, source, subject, time and data. "
+                    + "CloudEvent. Its properties are type, id, source, subject, deployment, time and data. "
                     + "Put everything else into data."
             );
         var published = new IridiumEvent(Type, (object?)Bytes ?? Data)
         {
             Subject = Subject,
+            Deployment = Deployment,
             Time = ReadTime(),
             Depth = Depth,
             Cause = Cause,

@@ -1,3 +1,4 @@
+using Iridium.Actors.Features.Secrets;
 using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
@@ -18,6 +19,7 @@ internal static class ConnectionsPage
             ("query", T("In a query parameter")),
             ("segment", T("In the path")),
             ("oauth", T("As an OAuth client secret")),
+            ("sign", T("As a Standard Webhooks signature")),
         ];
 
     public static async Task<Html> RenderAsync(Visit visit)
@@ -62,6 +64,7 @@ internal static class ConnectionsPage
             Basic = FieldOf("basic"),
             Query = FieldOf("query"),
             Segment = FieldOf("segment"),
+            Sign = place == "sign" ? RequestSigner.Standard : null,
             OAuth =
                 place != "oauth"
                     ? null
@@ -159,6 +162,7 @@ internal static class ConnectionsPage
             { Basic: not null } => "basic",
             { Query: not null } => "query",
             { Segment: not null } => "segment",
+            { Sign: not null } => "sign",
             _ => "oauth",
         };
 

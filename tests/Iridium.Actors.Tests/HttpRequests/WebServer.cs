@@ -55,6 +55,9 @@ internal sealed class WebServer : IAsyncDisposable
     /// <summary>The idempotency key of each request to <c>/flaky</c>.</summary>
     public ConcurrentQueue<string> Keys { get; } = [];
 
+    /// <summary>The headers of Standard Webhooks, and the body, of each request to <c>/flaky</c>.</summary>
+    public ConcurrentQueue<(string Id, string Time, string Signature, string Body)> Deliveries { get; } = [];
+
     /// <summary>The access tokens that have been issued. <c>/protected</c> accepts those that are true.</summary>
     public ConcurrentDictionary<string, bool> Tokens { get; } = [];
 
@@ -213,6 +216,11 @@ internal sealed class WebServer : IAsyncDisposable
                 response.StatusCode = Tokens.GetValueOrDefault(credential.Replace("Bearer ", "")) ? 200 : 401;
                 break;
             case "flaky":
+                IHeaderDictionary sent = request.Headers;
+                string body = await new StreamReader(request.Body).ReadToEndAsync();
+                Deliveries.Enqueue(
+                    ($"{sent["webhook-id"]}", $"{sent["webhook-timestamp"]}", $"{sent["webhook-signature"]}", body)
+                );
                 Keys.Enqueue($"{request.Headers["Idempotency-Key"]}");
                 response.StatusCode = Statuses.TryDequeue(out int status) ? status : 200;
                 response.Headers.RetryAfter = request.Query["after"];

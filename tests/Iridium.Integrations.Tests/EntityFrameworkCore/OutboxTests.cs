@@ -38,6 +38,19 @@ public sealed class OutboxTests
     }
 
     [Fact]
+    public async Task An_event_keeps_the_deployment_that_it_is_for()
+    {
+        await using Shop shop = await Shop.StartAsync();
+        await using ShopDb db = shop.Open();
+
+        db.Publish("acme", new IridiumEvent("counted", new Counted(1)) { Subject = "a", Deployment = "another" });
+        db.Publish("acme", new Counted(2), "a");
+        await db.SaveChangesAsync();
+
+        Assert.Equal([2], await shop.SeenAsync());
+    }
+
+    [Fact]
     public async Task A_handler_links_to_the_trace_in_which_its_event_was_added()
     {
         using var links = new Iridium.Tests.EventLinks();

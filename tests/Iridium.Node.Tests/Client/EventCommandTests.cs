@@ -57,6 +57,7 @@ public sealed class EventCommandTests(DaemonTenant daemon) : IClassFixture<Daemo
         );
         Assert.Matches("3 +note .* rules/s +note", await RunAsync("events"));
         Assert.Contains("reserved", (await daemon.RunAsync("publish", "webhook.a")).Failed());
+        Assert.Contains("'other' is missing", (await daemon.RunAsync("publish", "note", "--deployment=other")).Errors);
         Assert.Equal("Discarded 1 event.", await RunAsync("events", "discard", "--program", "rules/s", "--yes"));
         Assert.Equal("", await RunAsync("events", "--waiting", "--deployment", "rules"));
         Assert.Matches("rules/s +note +3 +cancelled +- +It was discarded", await RunAsync("runs", "--event", "3"));

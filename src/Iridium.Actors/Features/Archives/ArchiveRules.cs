@@ -165,6 +165,8 @@ internal sealed class ArchiveRules
         {
             Names.ValidateNonEmpty(stored.Id, "", "id");
             Names.ValidateKey(stored.Subject, "", "subject");
+            if (stored.Deployment.Length > 0)
+                Names.ValidateDeployment(stored.Deployment, "");
         });
         bool isValid = EventNames.IsType(stored.Type) && IsSource(stored.Source);
         Require(isValid && stored.Time is >= StoredEvent.MinTime and <= StoredEvent.MaxTime, "an event is invalid");

@@ -72,7 +72,7 @@ internal sealed record BacktestLog(string[] Subjects, ILookup<string, EventOutli
         DateTimeOffset? start = null;
         if (handlers.Any(handler => handler.Times is not null))
             start = Shorten(FindRealStart(candidate, events) ?? oldest, now, handlers);
-        events.RemoveAll(logged => logged.Header.IsOccurrence && logged.Header.At <= start);
+        events.RemoveAll(logged => logged.Header.WasDue && logged.Header.At <= start);
         // A frequent schedule is always recent, and reading its histories could use up the time of all other subjects.
         string[] last = start is null ? [] : [SubjectHistory.NoSubject];
         IEnumerable<string> subjects = events.Select(SubjectOf).Except(last).Concat(last);
@@ -103,7 +103,9 @@ internal sealed record BacktestLog(string[] Subjects, ILookup<string, EventOutli
         (
             from handler in candidate.Previous?.Template.ParsedHandlers ?? []
             where handler.Times is not null
-            let first = latestFirst.FindLast(logged => logged.Header.IsFor(candidate.Template.Deployment, handler))
+            let first = latestFirst.FindLast(logged =>
+                logged.Header.WasDue && logged.Header.IsFor(candidate.Template.Deployment, handler)
+            )
             let lead = TimeSpan.FromMicroseconds(Math.Max(1, handler.Times!.Interval))
             select first?.Header.At - lead ?? candidate.Current?.DeployedAt
         ).Min();

@@ -280,7 +280,7 @@ internal sealed class Backtester : IDisposable
         IEnumerable<PastEvent> EventsOf(string subject) =>
             from logged in log.Events[subject]
             let stored = whole.GetValueOrDefault(logged.Number)
-            where stored is { IsOccurrence: false } && !stored.IsPublishedBy(_deployment.Name)
+            where stored is { WasDue: false } && !stored.IsPublishedBy(_deployment.Name)
             select new PastEvent(logged.Number, logged.PublishedAt, stored, stored.FindCauseIn(_deployment.Name));
     }
 

@@ -117,7 +117,8 @@ internal sealed class EventAppender(
             return Reject(
                 new IdempotencyKeyConflictException(
                     $"The source '{published.Source}' has already used the id '{published.Id}' for an event with "
-                        + "another type or subject. This one was not stored. Give each event an id of its own."
+                        + "another type, subject or deployment. This one was not stored. Give each event an id of "
+                        + "its own."
                 )
             );
         // The original may be among the unrouted events, and this acknowledges it.

@@ -9,14 +9,14 @@ using Iridium.Actors.Features.Runs;
 namespace Iridium.Actors.Features.Events;
 
 /// <summary>What recognizes a repeated event. It outlives the event, so it has only hashes.</summary>
-/// <param name="ContentHash">Of the type and the subject.</param>
+/// <param name="ContentHash">Of the type, the subject and the deployment.</param>
 internal sealed record EventIdentity(long IdHash, long SourceHash, long ContentHash)
 {
     public static EventIdentity Of(StoredEvent published) =>
         new(
             HashOf(published.Id),
             HashOf($"{published.Source}\n{published.Id}"),
-            HashOf($"{published.Type}\n{published.Subject}")
+            HashOf($"{published.Type}\n{published.Subject}" + (published.Deployment is [_, ..] one ? $"\0{one}" : ""))
         );
 
     public static long HashOf(string text) =>
@@ -64,11 +64,11 @@ internal sealed class EventLog(SqlDatabase database)
     public static readonly SqlText IsAsk = $"(COALESCE(e.webhook, '') = '{SqlText.Raw(Asks)}')";
 
     /// <summary>What <see cref="ToHeader"/> needs from an event <c>e</c>.</summary>
-    public static readonly SqlText HeaderColumns = $"e.id, e.type, e.source, e.subject, e.happened_at";
+    public static readonly SqlText HeaderColumns = $"e.id, e.type, e.source, e.subject, e.addressee, e.happened_at";
 
     /// <summary>The assignments that leave only what recognizes a repetition.</summary>
     public static readonly SqlText KeepOnlyId =
-        $"id = NULL, type = NULL, source = NULL, subject = NULL, happened_at = NULL, data = NULL";
+        $"id = NULL, type = NULL, source = NULL, subject = NULL, addressee = NULL, happened_at = NULL, data = NULL";
 
     /// <summary>For how long after its publication a repeated event is recognized.</summary>
     public static readonly TimeSpan IdRetention = TimeSpan.FromDays(7);
@@ -287,6 +287,7 @@ internal sealed class EventLog(SqlDatabase database)
             ("type", header.Type),
             ("source", header.Source),
             ("subject", header.Subject is [_, ..] subject ? subject : null),
+            ("addressee", header.Deployment is [_, ..] addressee ? addressee : null),
             ("happened_at", header.At),
             ("data", whole),
         ];
@@ -458,6 +459,7 @@ internal sealed class EventLog(SqlDatabase database)
             Type = row.Text("type"),
             Source = row.Text("source"),
             Subject = row.TextOrNull("subject") ?? "",
+            Deployment = row.TextOrNull("addressee") ?? "",
             At = row.Time("happened_at"),
         };
 

@@ -128,6 +128,7 @@ internal sealed class EventQueries(SqlDatabase database)
             Type = row.Text("type"),
             Source = row.Text("source"),
             Subject = row.TextOrNull("subject"),
+            Deployment = row.TextOrNull("addressee"),
             Time = row.Time("happened_at"),
             PublishedAt = row.Time("published_at"),
             Program = row.TextOrNull("program"),

@@ -95,6 +95,7 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
             Id = published.Id,
             Source = published.Source,
             Subject = published.Subject ?? "",
+            Deployment = published.Deployment ?? "",
             Depth = published.Depth,
             TraceParent = IridiumEvent.KeptTraceParent(published.TraceParent) ?? "",
             // A host function can publish to another tenant, which may have a deployment of the same name.

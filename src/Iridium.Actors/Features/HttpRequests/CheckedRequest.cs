@@ -57,15 +57,17 @@ internal sealed class CheckedRequest
     /// <summary>Places the credentials, and checks the result against the grants and each secret.</summary>
     /// <param name="written">The request as its program has written it.</param>
     /// <param name="hostHasSecrets">Whether the host may have seen a secret, from this request or another.</param>
+    /// <param name="attempt">What a credential that signs needs.</param>
     /// <exception cref="HostException">The request may not be sent. The message shows no secret.</exception>
     public static CheckedRequest Create(
         OutgoingRequest written,
         GrantedHost host,
         IReadOnlyList<Credential> credentials,
-        bool hostHasSecrets
+        bool hostHasSecrets,
+        Attempt attempt = default
     )
     {
-        OutgoingRequest request = SecretRules.Place(written.WithDefault("User-Agent", "Iridium"), credentials);
+        OutgoingRequest request = SecretRules.Place(written.WithDefault("User-Agent", "Iridium"), credentials, attempt);
 
         if ((request.Url.IdnHost, request.Url.Port) != (host.Url.IdnHost, host.Url.Port))
             throw HostException.Denied($"the request has left {host.Url.Host}, for which it had the grants");

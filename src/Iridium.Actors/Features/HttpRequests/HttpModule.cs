@@ -41,7 +41,7 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
         double seconds = Math.Min(timeout > 0 ? timeout.Value : options.Timeout.TotalSeconds, longest.TotalSeconds);
         double? connectSeconds = connectTimeout > 0 ? Math.Min(connectTimeout.Value, longest.TotalSeconds) : null;
         using var deadline = new HttpDeadline(seconds, connectSeconds, longest, cancellationToken);
-        var exchange = new Exchange(_transport, _tokens, node, context, deadline, deadline.Token);
+        var exchange = new Exchange(_transport, _tokens, network.Time, node, context, deadline, deadline.Token);
         try
         {
             if (body.Length > options.MaxBytes)
@@ -87,6 +87,7 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
     private sealed class Exchange(
         HttpTransport transport,
         OAuthTokens tokens,
+        TimeProvider time,
         NodeServices node,
         HostCallContext context,
         HttpDeadline deadline,
@@ -164,7 +165,11 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
                         one.Use.OAuth is null ? one.Value : token
                     )),
                 ];
-                var complete = CheckedRequest.Create(request, host, credentials, hostHasSecrets: known.Length > 0);
+                // A receiver compares the time with its own clock, so it is not the programs', which a test can move.
+                var attempt = new Attempt($"{context.IdempotencyKey}", time.GetUtcNow());
+                CheckedRequest complete = context.Charge(() =>
+                    CheckedRequest.Create(request, host, credentials, hostHasSecrets: known.Length > 0, attempt)
+                );
                 HasPassedChecks = true;
                 deadline.BeginConnecting();
                 return SendAndSearchAsync(complete, known, deadline.BeginSending);

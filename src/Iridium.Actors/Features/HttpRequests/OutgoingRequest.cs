@@ -100,6 +100,9 @@ internal sealed class OutgoingRequest(HttpMethod method, Uri url, Headers header
 
     public bool Has(string header) => headers.Exists(one => Is(one.Name, header));
 
+    /// <returns>Null if it has no such header.</returns>
+    public string? Find(string header) => headers.Find(one => Is(one.Name, header)).Value;
+
     /// <summary>Returns the request with a header in place of any of that name.</summary>
     public OutgoingRequest With(string header, string value) =>
         new(method, url, headers.RemoveAll(one => Is(one.Name, header)).Add((header, value)), body);

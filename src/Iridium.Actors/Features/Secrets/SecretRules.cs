@@ -41,6 +41,12 @@ internal static class SecretRules
             );
         if (FindProblem(use) is { } problem)
             throw new ArgumentException(problem, nameof(use));
+        if (use.Sign is not null && !RequestSigner.AreKeys(value))
+            throw new ArgumentException(
+                "A signing key is whsec_ followed by at least 16 random bytes in Base64, as from `openssl rand -base64 "
+                    + "32`. During a rotation, give two keys with a space between them.",
+                nameof(value)
+            );
         if (
             use.Segment is not null
             && !value.All(one => char.IsAsciiLetterOrDigit(one) || SegmentPunctuation.Contains(one))
@@ -55,6 +61,8 @@ internal static class SecretRules
     /// <summary>Returns the parts of a value that no response may quote.</summary>
     public static string[] PrivatePartsOf(string value, SecretUse use)
     {
+        if (use.Sign is not null)
+            return [.. value.Split(' ').Select(RequestSigner.WithoutPrefix)];
         if (use.Basic != SecretUse.Placeholder || value.Split(':', 2) is not [var user, var password])
             return [value];
         if (password.Length >= MinPasswordOfPublicUser)
@@ -88,15 +96,17 @@ internal static class SecretRules
 
     /// <summary>Returns the request with each credential in its place, instead of what the program put there.</summary>
     /// <exception cref="HostException">Two have the same place, or the path has no place for a segment.</exception>
-    public static OutgoingRequest Place(OutgoingRequest request, IReadOnlyList<Credential> credentials)
+    public static OutgoingRequest Place(OutgoingRequest request, IReadOnlyList<Credential> credentials, Attempt attempt)
     {
         Dictionary<string, string> taken = new(StringComparer.OrdinalIgnoreCase);
-        foreach (Credential credential in credentials)
+        // The signature comes last, so that no other secret can change what it covers.
+        foreach (Credential credential in credentials.OrderBy(one => one.Use.Sign is not null))
         {
             (string name, SecretUse use) = (credential.Name, credential.Use);
             string place =
                 use.Segment is not null ? "/"
                 : use.Query is not null ? $"?{use.Query}"
+                : use.Sign is not null ? RequestSigner.SignatureHeader
                 : use.Header?.Replace('_', '-') ?? "Authorization";
             if (!taken.TryAdd(place, name))
                 throw HostException.As(
@@ -105,7 +115,9 @@ internal static class SecretRules
                 );
             if (use.Segment is { } segment && StandIn(request.Url, segment) is null)
                 throw HostException.Denied(Deny(name, use, request.Url)!);
-            request = Place(request, use, credential.Value);
+            request = use.Sign is null
+                ? Place(request, use, credential.Value)
+                : RequestSigner.Sign(request, credential.Value, attempt);
         }
         return request;
     }
@@ -186,11 +198,11 @@ internal static class SecretRules
         if (use.Paths is { } paths && (paths.Count is 0 or > MaxPaths || !paths.All(IsPath)))
             return $"A secret's paths must be 1 to {MaxPaths} paths such as /v1/refunds, as they are written in a URL, "
                 + "without a query, a wildcard or dot segments. Leave them out to allow all paths.";
-        if (
-            new object?[] { use.Header, use.Basic, use.Query, use.Segment, use.OAuth }.Count(place => place is not null)
-            != 1
-        )
-            return "A secret needs exactly one place: header, basic, query, segment or oauth.";
+        object?[] places = [use.Header, use.Basic, use.Query, use.Segment, use.OAuth, use.Sign];
+        if (places.Count(place => place is not null) != 1)
+            return "A secret needs exactly one place: header, basic, query, segment, oauth or sign.";
+        if (use.Sign is not (null or RequestSigner.Standard))
+            return "A secret's sign must be \"standard\", which signs as Standard Webhooks specifies.";
         if (use.Header is { } header && !OutgoingRequest.CanSet(header))
             return "A secret's header must be one that programs can set, such as Authorization or X-Api-Key.";
         if (use.Template is { } template && (use.Header is null || !IsTemplate(template)))

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
+using Iridium.Actors.Features.Secrets;
 
 namespace Iridium.Actors.Features.Webhooks;
 
@@ -159,10 +160,7 @@ internal sealed class WebhookCheck(
         bool isValid = false;
         foreach (string key in secrets.Keys)
         {
-            using var hmac = IncrementalHash.CreateHMAC(name, _sender.KeyBytes(key));
-            hmac.AppendData(Encoding.UTF8.GetBytes(start));
-            hmac.AppendData(rest);
-            byte[] hash = hmac.GetHashAndReset();
+            byte[] hash = RequestSigner.Hash(name, _sender.KeyBytes(key), start, rest);
             string expected = isHex ? Convert.ToHexStringLower(hash) : Convert.ToBase64String(hash);
             foreach (string signature in signatures)
                 isValid |= AreEqual(expected, isHex ? signature.ToLowerInvariant() : signature);

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Iridium.Actors.Features.HttpRequests;
+using Iridium.Actors.Features.Secrets;
 
 namespace Iridium.Actors.Features.Webhooks;
 
@@ -22,7 +23,7 @@ internal sealed record WebhookSender(WebhookScheme Preset, Func<WebhookCheck, st
     [
         new(new("standard", "webhook-signature", "v1,", "base64", "sha256"), check => check.OfIdTimeAndBody())
         {
-            KeyBytes = DecodeStandardKey,
+            KeyBytes = RequestSigner.DecodeKey,
             OtherHeader = "svix-signature",
             Id = request => request.StandardHeader("id"),
         },
@@ -128,14 +129,5 @@ internal sealed record WebhookSender(WebhookScheme Preset, Func<WebhookCheck, st
             return "";
         bool isChallenge = request.JsonText("type") == "url_verification" && check.FindFault() is null;
         return isChallenge ? request.JsonText("challenge") : null;
-    }
-
-    /// <summary>Stripe's keys start with <c>whsec_</c> too, but are text. Some senders show <c>v1,</c>.</summary>
-    private static byte[] DecodeStandardKey(string key)
-    {
-        string text = key.Split("whsec_", 2) is ["" or "v1,", var rest] ? rest : key;
-        byte[] bytes = new byte[text.Length];
-        string padded = text.PadRight((text.Length + 3) / 4 * 4, '=');
-        return Convert.TryFromBase64String(padded, bytes, out int length) ? bytes[..length] : [];
     }
 }

@@ -173,6 +173,7 @@ internal sealed class CloudEventReader(ApiRequest request)
             Id = ReadHeader("ce-id") ?? defaultId,
             Source = ReadHeader("ce-source"),
             Subject = ReadHeader("ce-subject"),
+            Deployment = ReadHeader("ce-deployment"),
             Time = ReadHeader("ce-time"),
             Depth = depth,
             Cause = ReadHeader("ce-iridiumcause"),

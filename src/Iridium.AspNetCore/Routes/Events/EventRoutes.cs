@@ -43,7 +43,8 @@ internal static class EventRoutes
             Post("publishEvent", "/events", IridiumRoles.Call)
                 .WithSummary(
                     "Publishes a CloudEvent, and returns a receipt once it is committed. A repeated id is ignored. "
-                        + "It also takes binary mode, and a batch, for which it returns an array."
+                        + "With a deployment, only that gets it. It also takes binary mode, and a batch, for which it "
+                        + "returns an array."
                 )
                 .AsTraffic()
                 .WithStatus(StatusCodes.Status202Accepted)

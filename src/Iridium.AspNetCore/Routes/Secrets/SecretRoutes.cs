@@ -29,6 +29,8 @@ internal sealed class SecretRequest
     [JsonPropertyName("oauth")]
     public OAuthClient? OAuth { get; init; }
 
+    public string? Sign { get; init; }
+
     /// <summary>Also reads <c>{"username": "ada"}</c>, and <c>true</c> for a value that has the user name.</summary>
     private sealed class BasicConverter : JsonConverter<string>
     {
@@ -64,6 +66,7 @@ internal sealed record SecretSummary(
     string? Query,
     string? Segment,
     [property: JsonPropertyName("oauth")] OAuthClient? OAuth,
+    string? Sign,
     string Place,
     DateTimeOffset UpdatedAt
 )
@@ -81,6 +84,7 @@ internal sealed record SecretSummary(
             use.Query,
             use.Segment,
             use.OAuth,
+            use.Sign,
             use.Place,
             secret.UpdatedAt
         );
@@ -102,7 +106,7 @@ internal sealed class SecretRoutes(IServiceProvider services)
                 .ReturnsPageOfAll(ListAsync, secret => secret.Name),
             Put("setSecret", Secret, IridiumRoles.Deploy)
                 .WithSummary(
-                    "Stores or replaces a secret, for one host, in one of header, basic, query, segment and oauth."
+                    "Stores or replaces a secret for one host, with one of header, basic, query, segment, oauth, sign."
                 )
                 .Accepts<SecretRequest>()
                 .Runs(SetAsync),
@@ -134,6 +138,7 @@ internal sealed class SecretRoutes(IServiceProvider services)
             Query = secret.Query,
             Segment = secret.Segment,
             OAuth = secret.OAuth,
+            Sign = secret.Sign,
         };
         await request.Client.Secrets.SetAsync(request.Segment("name"), secret.Value, use, request.Cancellation);
     }

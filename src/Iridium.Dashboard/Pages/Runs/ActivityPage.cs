@@ -445,7 +445,8 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
         Deployment[] subscribers =
         [
             .. automations.Where(one =>
-                one.Triggers.Any(trigger =>
+                (logged.Deployment ?? one.Name) == one.Name
+                && one.Triggers.Any(trigger =>
                     trigger.EventType is { } pattern && EventNames.Matches(pattern, logged.Type)
                 )
             ),

@@ -16,6 +16,7 @@ internal static class EventCommands
         var subject = new TextOption("--subject", "key", "What the event is about: the key of an instance");
         var newId = new TextOption("--id", "id", "Ignore the event if this id has come within seven days");
         var source = new TextOption("--source", "text", "Where the event comes from; each source has its own ids");
+        var only = new TextOption("--deployment", "name", "Give it only to this deployment");
         var id = new TextOption("--id", "id", "Only the event with this id");
         var deployment = new TextOption("--deployment", "name", "Only the events for this deployment");
         var program = new TextOption("--program", "name", "Only the events for this instance, such as rules/ticket-7");
@@ -44,6 +45,7 @@ internal static class EventCommands
             {
                 Type = session.Get(type),
                 Subject = session.Get(subject),
+                Deployment = session.Get(only),
                 Id = session.Get(newId),
                 Source = session.Get(source),
             };
@@ -56,6 +58,8 @@ internal static class EventCommands
                 return;
             if (published.Value.IsDuplicate)
                 session.Warn("This id was published before. No handler gets the event twice.");
+            else if (published.Value.Deployments.Count == 0 && body.Deployment is { } name)
+                session.Warn($"The event is stored, but '{name}' is missing, disabled or no subscriber of its type.");
             else if (published.Value.Deployments.Count == 0)
                 session.Warn($"The event is stored, but no deployment in {session.TenantText} subscribes to it.");
         }
@@ -116,7 +120,7 @@ internal static class EventCommands
             new ClientCommand(
                 "publish",
                 "Publish an event, and print its id",
-                [type, data, subject, newId, source],
+                [type, data, subject, only, newId, source],
                 PublishAsync
             ),
             new ClientCommand(

@@ -33,6 +33,22 @@ internal static class SecretCommands
         var clientId = new TextOption("--oauth-client-id", "id", "The OAuth client whose secret it is");
         var scope = new TextOption("--oauth-scope", "scopes", "The OAuth scopes, separated by spaces");
         var audience = new TextOption("--oauth-audience", "audience", "The OAuth audience, if the server needs one");
+        var sign = new TextOption("--sign", "scheme", "Sign requests with it: standard, for Standard Webhooks");
+        Option[] uses =
+        [
+            host,
+            paths,
+            header,
+            template,
+            basic,
+            query,
+            segment,
+            tokenUrl,
+            clientId,
+            scope,
+            audience,
+            sign,
+        ];
         var file = new TextOption("--from-file", "file", "Read the value from this file instead of standard input");
 
         string PathOf(ClientSession session) => $"/secrets/{ApiPath.Segment(session.Get(name))}";
@@ -41,7 +57,7 @@ internal static class SecretCommands
             new ClientCommand(
                 "set",
                 "Store a secret, whose value is read from standard input",
-                [name, host, paths, header, template, basic, query, segment, tokenUrl, clientId, scope, audience, file],
+                [name, .. uses, file],
                 async session =>
                 {
                     bool hasOAuth = new[] { tokenUrl, clientId, scope, audience }.Any(one =>
@@ -56,13 +72,15 @@ internal static class SecretCommands
                             Audience = session.Get(audience),
                         }
                         : null;
-                    int places = new[] { header, basic, query, segment }.Count(one => session.Get(one) is not null);
+                    int places = new[] { header, basic, query, segment, sign }.Count(one =>
+                        session.Get(one) is not null
+                    );
                     // The node checks this too, but only after the user has typed the value.
                     if (hasOAuth ? places > 0 || oauth is null : places != 1)
                         throw session.Misuse(
                             "a secret needs exactly one place in the request",
-                            "pass one of --header, --basic, --query, --segment, and --oauth-token-url with "
-                                + "--oauth-client-id"
+                            "pass one of --header, --basic, --query, --segment, --sign, and --oauth-token-url "
+                                + "with --oauth-client-id"
                         );
                     var body = new SecretRequest
                     {
@@ -74,6 +92,7 @@ internal static class SecretCommands
                         Query = session.Get(query),
                         Segment = session.Get(segment),
                         OAuth = oauth,
+                        Sign = session.Get(sign),
                         Value = await ReadValueAsync(session.Get(file), session),
                     };
                     await session.Api.SendAsync(HttpMethod.Put, PathOf(session), body);

@@ -44,6 +44,9 @@ internal sealed partial class StoredEvent
 
     public bool IsOccurrence => Source.StartsWith(EventNames.ScheduleSourcePrefix, StringComparison.Ordinal);
 
+    /// <summary>Whether it is an occurrence that was due. One that a user has started has an address.</summary>
+    public bool WasDue => IsOccurrence && Deployment is "";
+
     /// <summary>Returns the event of a program's <c>publish()</c>.</summary>
     /// <param name="cause">Identifies the request, so that its repetition has the same id.</param>
     /// <exception cref="ArgumentException">The type or the subject is invalid, or it continues a loop.</exception>
@@ -137,10 +140,14 @@ internal sealed partial class StoredEvent
             Event = mark with { Refusal = Depth < MaxDepth || mark.IsRedelivered ? null : DescribeLoop(route) },
         };
 
-    public bool IsFor(string deployment, Handler handler) =>
-        handler.Times is null
+    public bool IsFor(string deployment, Handler handler)
+    {
+        if (Deployment.Length > 0 && Deployment != deployment)
+            return false;
+        return handler.Times is null
             ? !IsOccurrence && EventNames.Matches(handler.Pattern, Type) && !HealthEvents.Skips(this, deployment)
             : Source == SourceOfSchedule(deployment, handler.Function);
+    }
 
     private string DescribeLoop(EventRoute route) =>
         $"Event loop: '{Type}' from {Source} was not delivered to {route.Function}() of '{route.Target}', because it "

@@ -126,7 +126,7 @@ internal sealed partial record StoreTable(string Name, string Size)
         new("iridium_secret", "100 + 2 * #name + #host + #placement + #ciphertext"),
         new("iridium_webhook", "100 + 2 * #name + 2 * #path + #scheme + #ciphertext"),
         // An event's runs can only be removed with it, so they count as a part of it.
-        new("iridium_event", $"300 + #id + #type + #source + 2 * #subject + #data + {RunsOfEvent}")
+        new("iridium_event", $"300 + #id + #type + #source + 2 * #subject + #addressee + #data + {RunsOfEvent}")
         {
             PagedBy = "number",
             IsQueued = HasQueuedRun,

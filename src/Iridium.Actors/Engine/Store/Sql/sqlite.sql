@@ -658,7 +658,7 @@ CREATE TABLE iridium_event (
     number INTEGER PRIMARY KEY AUTOINCREMENT,
     id_hash INTEGER NOT NULL,
     source_hash INTEGER NOT NULL,           -- Of the source and the id.
-    content_hash INTEGER NOT NULL,          -- Of the type and the subject.
+    content_hash INTEGER NOT NULL,          -- Of the type, the subject and the addressee.
     webhook TEXT,                           -- The webhook that has received it. Each has its own limit of ids.
     published_at TIMESTAMP NOT NULL,
     expires_at TIMESTAMP,                   -- When the sweep next looks at it.
@@ -666,6 +666,7 @@ CREATE TABLE iridium_event (
     type TEXT,
     source TEXT,
     subject TEXT,
+    addressee TEXT,                         -- The only deployment that gets it.
     happened_at TIMESTAMP,                  -- The time that its publisher has given it.
     data BLOB,                              -- The whole event, as a StoredEvent of journal.proto.
     UNIQUE (tenant, number),

@@ -35,6 +35,8 @@ public sealed class EventRouteTests(SecuredApplication app) : IClassFixture<Secu
     [InlineData("""{"type": "a", "subject": "\ude42"}""", "subject has half")]
     [InlineData("""{"type": "a", "data": {"\ud83d": 1}}""", "surrogate")]
     [InlineData("""{"type": "a", "source": "/programs/rules"}""", "reserved")]
+    [InlineData("""{"type": "a", "deployment": ""}""", "deployment")]
+    [InlineData("""{"type": "iridium.schedule", "deployment": "rules"}""", "reserved")]
     [InlineData("null", "")]
     public async Task A_malformed_event_is_a_bad_request(string body, string detail)
     {
