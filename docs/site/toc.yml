@@ -49,7 +49,7 @@ items:
     href: ../embed/testing.md
   - name: Release your application
     href: ../embed/releasing-your-application.md
-  - name: Serve MCP clients
+  - name: Let an assistant propose automations
     href: ../embed/mcp.md
   - name: Use the sandbox alone
     href: ../embed/sandbox.md

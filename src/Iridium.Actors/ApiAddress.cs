@@ -14,6 +14,9 @@ internal sealed class ApiAddress(NodeOptions options)
     /// <summary>The path under which this process serves the API; null if it does not.</summary>
     public string? Prefix => _server is null ? null : _prefix;
 
+    /// <summary>The path of the first dashboard of this process that shows drafts; null if there is none.</summary>
+    public string? DashboardPrefix { get; set; }
+
     /// <summary>Announces that this process is going to serve the API. The first prefix counts.</summary>
     public void Expect(string prefix)
     {

@@ -3,6 +3,7 @@ using Iridium.AspNetCore;
 using Iridium.Dashboard.Pages;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.Options;
 using static Iridium.Actors.IridiumRoles;
 using static Iridium.Dashboard.DashboardPages;
 
@@ -133,6 +134,9 @@ public static class IridiumDashboardExtensions
         var site = new Site(options, Routes);
         if (!site.Sections.Any())
             throw new ArgumentException("Pages has no page to start from. Add one, such as Activity.", nameof(options));
+        if (site.Has("editor"))
+            services.GetRequiredService<IOptions<IridiumOptions>>().Value.Node.Api.DashboardPrefix ??=
+                $"/{prefix.Trim('/')}".TrimEnd('/');
         // Nothing is created before the first visit, so that the host starts as fast as without a dashboard.
         var pipeline = new Lazy<Pipeline>(() => new Pipeline(services, site));
         RouteGroupBuilder group = endpoints.MapGroup(prefix).ExcludeFromDescription();

@@ -102,7 +102,7 @@ public sealed class DependencyTests
         ["Iridium.EntityFrameworkCore"] = [],
         ["Iridium.AspNetCore"] = ["Routes", "OpenApi", "Http", "Access", "Responses"],
         ["Iridium.Dashboard"] = ["Pages", "Web"],
-        ["Iridium.Mcp"] = ["Server"],
+        ["Iridium.Mcp"] = ["Server", "Tools"],
         ["Iridium.Node"] =
         [
             "Commands",

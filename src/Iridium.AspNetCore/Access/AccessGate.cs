@@ -103,6 +103,9 @@ internal sealed class AccessGate
 
     private async ValueTask<IridiumCaller> IdentifyAsync(HttpContext context)
     {
+        if (context.Features.Get<IridiumCaller>() is { } admitted)
+            return admitted;
+
         // Tokens are checked here too, because their scheme need not be the host's default.
         if (_tokens is not null && TokenCache.SecretOf(context.Request) is { } secret)
         {

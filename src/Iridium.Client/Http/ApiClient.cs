@@ -52,6 +52,9 @@ internal sealed record ApiClient(HttpClient Http, string Address, CancellationTo
     /// <summary>Null for the token's own tenant, or the default one.</summary>
     public string? Tenant { get; init; }
 
+    /// <summary>The revision of the draft that a request may replace.</summary>
+    public long? IfMatch { get; init; }
+
     /// <summary>It is internal, so that <c>ToString</c> does not show it.</summary>
     internal string? Token { get; init; }
 
@@ -157,6 +160,8 @@ internal sealed record ApiClient(HttpClient Http, string Address, CancellationTo
             request.Headers.Add("Iridium-Tenant", Tenant);
         if (Token is { Length: > 0 })
             request.Headers.Authorization = new("Bearer", Token.Trim());
+        if (IfMatch is not null)
+            request.Headers.IfMatch.Add(new($"\"{IfMatch}\""));
         if (accept is not null)
             request.Headers.Accept.ParseAdd(accept);
 

@@ -106,7 +106,7 @@ internal record RolloutRequest
 /// <param name="Files">
 /// The packages and data files by their relative paths, in Base64. Modules can be imported from these too.
 /// </param>
-internal sealed record DeployRequest(
+internal record DeployRequest(
     string Source,
     string? File = null,
     Dictionary<string, string>? Modules = null,
@@ -120,6 +120,10 @@ internal sealed record DeployRequest(
 
     /// <summary>A duration such as <c>30d</c> after which idle instances end, or 0 for never.</summary>
     public string? ExpireAfter { get; init; }
+
+    /// <summary>Whether the source replaces only the main module of the current version, if there is one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool KeepFiles { get; init; }
 
     public static DeployRequest Of(ProgramSource source, DeployOptions options) =>
         new(source.Text, source.File, Arguments: options.Arguments?.ToArray(), Grants: options.Grants)

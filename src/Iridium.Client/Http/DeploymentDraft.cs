@@ -24,6 +24,9 @@ internal sealed record DeploymentDraft(
     TimeSpan? ExpireAfter
 )
 {
+    /// <summary>In a response, where a person can review it; null if the server has no dashboard.</summary>
+    public string? Url { get; init; }
+
     public ProgramSource ToSource() =>
         DeployRequest.SourceOf(
             Source,

@@ -1,9 +1,15 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Iridium.Actors.Engine.Diagnostics;
+using Iridium.Actors.Engine.Tenants;
 using Iridium.AspNetCore;
+using Iridium.AspNetCore.Http;
+using Iridium.AspNetCore.Routes;
+using Iridium.Mcp.Tools;
 using Iridium.Palladium.Errors;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -20,6 +26,9 @@ internal sealed class HttpEndpoint
     /// <summary>The SDK reads a request whole, and keeps it as a tree.</summary>
     private const int MaxBodyBytes = 1 << 20;
 
+    /// <summary>A tool holds one page of the API at a time: its bytes, its tree and its items.</summary>
+    private const int BytesPerTool = 12 << 20;
+
     /// <summary>The code of JSON-RPC for an error that the server defines.</summary>
     private const int ServerError = -32000;
 
@@ -35,7 +44,17 @@ internal sealed class HttpEndpoint
             .AddSingleton(lifetime)
             .AddLogging()
             .AddRoutingCore();
-        services.AddMcpServer(ToolServer.Configure).WithHttpTransport(transport => transport.Stateless = true);
+        services
+            .AddMcpServer()
+            .WithHttpTransport(transport =>
+            {
+                transport.Stateless = true;
+                transport.ConfigureSessionOptions = (context, server, _) =>
+                {
+                    ToolServer.Configure(server, context.Features.GetRequiredFeature<Connector>());
+                    return Task.CompletedTask;
+                };
+            });
         ServiceProvider container = services.BuildServiceProvider();
         var routes = new PrivateRoutes(container);
         routes.MapMcp();
@@ -47,8 +66,9 @@ internal sealed class HttpEndpoint
     {
         try
         {
-            IridiumCaller caller = await _access.AuthorizeAsync(context, IridiumRoles.Call);
+            IridiumCaller caller = await _access.AuthorizeAsync(context, IridiumRoles.Read);
             ValidateTenant(caller.Tenant);
+            context.Features.Set<Connector>(aborted => Connect(context, caller, aborted));
             await _access.AdmitAsync(context, caller.Tenant, MaxBodyBytes, () => ServeAdmittedAsync(context));
         }
         catch (BadHttpRequestException rejected)
@@ -62,6 +82,13 @@ internal sealed class HttpEndpoint
         {
             await RejectAsync(context.Response, StatusCodes.Status503ServiceUnavailable, outage.Message);
         }
+    }
+
+    private static ApiClient Connect(HttpContext context, IridiumCaller caller, CancellationToken aborted)
+    {
+        if (RequestMeter.Current is RequestTicket ticket)
+            RequestBody.Reserve(ticket, BytesPerTool);
+        return InProcessApi.Connect(context, caller, aborted);
     }
 
     /// <summary>An operator can name any tenant in a header, and admission keeps an account for each name.</summary>

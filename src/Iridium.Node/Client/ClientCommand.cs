@@ -30,6 +30,7 @@ internal sealed class ClientCommand(string name, string description, Symbol[] sy
             new RecipeCommands().Create(),
             new RateLimitCommands().Create(),
             TokenCommands.Create(),
+            McpCommand.Create(),
         ];
 
     public static FlagOption NewYesOption() => new("--yes", "Do not ask for confirmation", "-y");

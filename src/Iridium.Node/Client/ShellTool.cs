@@ -5,7 +5,7 @@ using System.Security.Claims;
 using Iridium.Actors;
 using Iridium.Actors.Engine.Diagnostics;
 using Iridium.AspNetCore;
-using Iridium.Node.Endpoints;
+using Iridium.AspNetCore.Routes;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
 using Microsoft.Extensions.DependencyInjection;
@@ -55,11 +55,8 @@ internal sealed class ShellTool(IServiceProvider services, ShellOptions options)
         {
             if (RunnableCommand.Preprocess(parsed, output, errors) is not null)
                 return true;
-            using var http = new HttpClient(new InProcessApi(services, User, cancellationToken))
-            {
-                Timeout = Timeout.InfiniteTimeSpan,
-            };
-            var api = new ApiClient(http, "node://local", cancellationToken);
+            ApiClient api = InProcessApi.Connect(services, User, cancellationToken);
+            using HttpClient http = api.Http;
             var session = new ClientSession(parsed, api, parsed.GetValue<string>("--output") == "json", output, errors)
             {
                 OwnsConsole = false,

@@ -45,7 +45,6 @@ internal sealed class IridiumCommand
         [
             .. _standalone.Create(_settings),
             nodes.Dev(),
-            McpCommand.Create(),
             .. clients,
             nodes.Store(),
             NodeCommands.Certs(),

@@ -325,7 +325,7 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
         using var folder = new TemporaryFolder();
         (await node.RunAsync("stubs", folder.Path)).Succeeded();
         Assert.Equal(
-            ["iridium", "kv.pyi"],
+            ["AGENTS.md", "iridium", "kv.pyi"],
             Directory.GetFileSystemEntries(folder.Path).Select(Path.GetFileName).Order()
         );
         var files = new PythonFiles(Path.Combine(folder.Path, "shop.py"), 100_000);

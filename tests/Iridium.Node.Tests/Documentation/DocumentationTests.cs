@@ -120,6 +120,8 @@ public sealed class DocumentationTests
             from page in Page.All
             // ReleasingTests deploys the scripts of this page, each against another release of its host.
             where page.Name != "docs/embed/releasing-your-application.md"
+            // AutomationToolTests runs those of this one.
+            where page.Name != "src/Iridium.Mcp/Tools/Guide.md"
             let blocks = page.Blocks.Where(block => block.Language == "python").ToArray()
             from block in blocks
             from finding in Check(block.Text, page.Name, name => FindModule(name, blocks))

@@ -1,27 +1,35 @@
 using System.Diagnostics;
 using System.Text.Json;
+using Iridium.Mcp.Tools;
 using Iridium.Node.Tests.Client;
 
 namespace Iridium.Node.Tests.Mcp;
 
 /// <summary><c>iridium mcp</c>.</summary>
-public sealed class McpCommandTests : IAsyncLifetime
+public sealed class McpCommandTests(DaemonTenant tool) : IClassFixture<DaemonTenant>
 {
-    private readonly Daemon _tool = new();
+    [Fact]
+    public async Task Stubs_writes_the_guide_unless_the_folder_has_its_own()
+    {
+        string guide = Path.Combine(tool.Folder.Path, "AGENTS.md");
 
-    public Task InitializeAsync() => Task.CompletedTask;
+        (await tool.RunAsync("stubs", tool.Folder.Path)).Succeeded();
+        Assert.Equal(Guide.Text, await File.ReadAllTextAsync(guide));
 
-    public Task DisposeAsync() => _tool.DisposeAsync();
+        await File.WriteAllTextAsync(guide, "Ours.");
+        (await tool.RunAsync("stubs", tool.Folder.Path)).Succeeded();
+        Assert.Equal("Ours.", await File.ReadAllTextAsync(guide));
+    }
 
     [Fact]
-    public async Task The_command_answers_the_requests_before_the_end_of_its_input_and_lists_no_tools()
+    public async Task The_command_answers_the_requests_before_the_end_of_its_input_from_a_running_node()
     {
         const string Requests = """
             {"jsonrpc": "2.0", "id": 1, "method": "initialize", "params": {"protocolVersion": "2025-06-18", "capabilities": {}, "clientInfo": {"name": "c", "version": "1"}}}
             {"jsonrpc": "2.0", "method": "notifications/initialized"}
-            {"jsonrpc": "2.0", "id": 2, "method": "tools/list"}
+            {"jsonrpc": "2.0", "id": 2, "method": "tools/call", "params": {"name": "propose", "arguments": {"name": "one", "source": "x = 1"}}}
             """;
-        using Process process = _tool.Start(["mcp"]);
+        using Process process = tool.Start(["mcp"]);
         try
         {
             await process.StandardInput.WriteLineAsync(Requests);
@@ -35,7 +43,10 @@ public sealed class McpCommandTests : IAsyncLifetime
                 .Select(line => JsonElement.Parse(line))
                 .ToDictionary(reply => reply.GetProperty("id").GetInt32(), reply => reply.GetProperty("result"));
             Assert.Equal("iridium", results[1].GetProperty("serverInfo").GetProperty("name").GetString());
-            Assert.Empty(results[2].GetProperty("tools").EnumerateArray());
+            Assert.Contains(
+                $"/proposal?name=one&tenant={tool.Name}",
+                $"{results[2].GetProperty("content")[0].GetProperty("text")}"
+            );
             Assert.Equal(0, process.ExitCode);
         }
         finally

@@ -3,6 +3,7 @@ using Iridium.Actors;
 using Iridium.Node.Tests.Client;
 using ModelContextProtocol;
 using ModelContextProtocol.Client;
+using ModelContextProtocol.Protocol;
 
 namespace Iridium.Node.Tests.Mcp;
 
@@ -10,12 +11,35 @@ namespace Iridium.Node.Tests.Mcp;
 public sealed class McpServerTests(McpApplication app) : IClassFixture<McpApplication>
 {
     [Theory, InlineData(null), InlineData("2025-06-18")]
-    public async Task A_client_connects_and_finds_no_tools(string? version)
+    public async Task A_client_finds_five_tools_of_which_only_one_writes(string? version)
     {
         await using McpClient client = await ConnectAsync("/mcp", version);
 
         Assert.Equal("iridium", client.ServerInfo?.Name);
-        Assert.Empty(await client.ListToolsAsync());
+        IList<McpClientTool> tools = await client.ListToolsAsync();
+        Assert.Equal(
+            ["describe", "find_events", "get_automation", "propose", "try_draft"],
+            tools.Select(tool => tool.Name).Order()
+        );
+        Assert.Equal("propose", Assert.Single(tools, tool => tool.ProtocolTool.Annotations?.ReadOnlyHint != true).Name);
+    }
+
+    [Fact]
+    public async Task A_tool_acts_as_the_caller_and_reports_a_mistake_as_an_error()
+    {
+        await using McpClient author = await ConnectAsync("/mcp");
+        await using McpClient reader = await ConnectAsync("/mcp", roles: IridiumRoles.Read);
+        Dictionary<string, object?> arguments = new() { ["name"] = "greet", ["source"] = "def greet(): return 1" };
+
+        CallToolResult forbidden = await reader.CallToolAsync("propose", arguments);
+        CallToolResult saved = await author.CallToolAsync("propose", arguments);
+
+        Assert.True(forbidden.IsError);
+        Assert.Contains("needs the role", TextOf(forbidden));
+        Assert.NotEqual(true, saved.IsError);
+        Assert.Contains($"{app.Address}/automations/proposal?name=greet&tenant=acme", TextOf(saved));
+
+        static string TextOf(CallToolResult result) => Assert.IsType<TextContentBlock>(result.Content.Single()).Text;
     }
 
     [Fact]
@@ -37,13 +61,13 @@ public sealed class McpServerTests(McpApplication app) : IClassFixture<McpApplic
     }
 
     [Fact]
-    public async Task A_request_needs_the_role_call_in_its_tenant()
+    public async Task A_request_needs_the_role_read_in_its_tenant()
     {
-        string caller = await app.CreateTokenAsync(IridiumRoles.Call);
+        string caller = await app.CreateTokenAsync(IridiumRoles.Draft);
 
         Assert.Equal(HttpStatusCode.OK, await PostAsync(caller));
         Assert.Equal(HttpStatusCode.Unauthorized, await PostAsync(null));
-        Assert.Equal(HttpStatusCode.Forbidden, await PostAsync(await app.CreateTokenAsync(IridiumRoles.Read)));
+        Assert.Equal(HttpStatusCode.Forbidden, await PostAsync(await app.CreateTokenAsync(IridiumRoles.Call)));
         Assert.Equal(HttpStatusCode.Forbidden, await PostAsync(await app.CreateTokenAsync(IridiumRoles.Operate)));
         Assert.Equal(HttpStatusCode.Forbidden, await PostAsync(caller, tenant: "rival"));
     }
@@ -60,9 +84,13 @@ public sealed class McpServerTests(McpApplication app) : IClassFixture<McpApplic
     }
 
     /// <param name="version">The protocol's version; null for the latest.</param>
-    private async Task<McpClient> ConnectAsync(string path, string? version = null)
+    private async Task<McpClient> ConnectAsync(
+        string path,
+        string? version = null,
+        IridiumRoles roles = IridiumRoles.Draft
+    )
     {
-        string token = await app.CreateTokenAsync(IridiumRoles.Call);
+        string token = await app.CreateTokenAsync(roles);
         var transport = new HttpClientTransportOptions
         {
             Endpoint = new Uri(app.Address + path),

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json;
 using Iridium.Actors.Client;
 using Iridium.Actors.Engine.Node;
@@ -8,6 +9,7 @@ using Iridium.Actors.Features.Events;
 using Iridium.Actors.Features.Webhooks;
 using Iridium.Palladium;
 using Iridium.Palladium.Code;
+using Iridium.Palladium.Errors;
 using Iridium.Runtime.Backtests;
 using Iridium.Runtime.Failures;
 
@@ -15,7 +17,7 @@ namespace Iridium.Actors.Features.Backtests;
 
 /// <summary>What a draft does with one event.</summary>
 /// <param name="Input">A sentence that says which event that was.</param>
-internal sealed record EventTrial(string Input, Backtest Result);
+internal sealed record EventTrial(string Input, Backtest Result, ImmutableArray<SourceError> Warnings);
 
 /// <summary>Runs a deployment's undeployed source in its tenant's worker, and charges the tenant for it.</summary>
 internal sealed class DraftRunner(
@@ -38,12 +40,21 @@ internal sealed class DraftRunner(
     /// <summary>Runs a backtest of one event on undeployed source, with a clock that runs on into the future.</summary>
     /// <param name="wanted">The id of a logged event, or the type of a sample; empty for the first handler's.</param>
     /// <param name="data">That of a sample; null to make it from the declared type.</param>
+    /// <param name="options">Those of the deploy, such as its settings.</param>
     /// <exception cref="InvalidScriptException">The source has errors.</exception>
     /// <exception cref="ArgumentException">No handler gets such an event, or a sample needs its data.</exception>
-    public async Task<EventTrial> TryEventAsync(string wanted, JsonElement? data)
+    public async Task<EventTrial> TryEventAsync(string wanted, JsonElement? data, DeployOptions? options = null)
     {
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        var deployer = new Deployer(tenant, name, new DeployOptions(), context, node, store, cancellationToken);
+        var deployer = new Deployer(
+            tenant,
+            name,
+            options ?? new DeployOptions(),
+            context,
+            node,
+            store,
+            cancellationToken
+        );
         Candidate candidate = await deployer.CompileAsync(source).ConfigureAwait(false);
         if (candidate.Template is not { ProgramKind: ProgramKind.Service, ParsedHandlers: [_, ..] handlers })
             throw new ArgumentException("The draft has no handler. Add @on or @hook, or call its functions in a test.");
@@ -68,7 +79,8 @@ internal sealed class DraftRunner(
             current: null,
             cancellationToken
         );
-        return new EventTrial(input, await backtester.RunOneAsync(only, log, now + Future).ConfigureAwait(false));
+        Backtest result = await backtester.RunOneAsync(only, log, now + Future).ConfigureAwait(false);
+        return new EventTrial(input, result, StoredWarning.In(candidate.Template));
     }
 
     public async Task<IReadOnlyList<TestOutcome>> RunTestsAsync()

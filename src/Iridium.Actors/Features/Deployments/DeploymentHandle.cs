@@ -207,8 +207,9 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         ProgramSource source,
         string wanted,
         JsonElement? data = null,
+        DeployOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => new DraftRunner(tenant, name, source, context, cancellationToken).TryEventAsync(wanted, data);
+    ) => new DraftRunner(tenant, name, source, context, cancellationToken).TryEventAsync(wanted, data, options);
 
     /// <summary>
     /// Runs the tests of undeployed source in a worker of the tenant, in virtual time and without host functions. The

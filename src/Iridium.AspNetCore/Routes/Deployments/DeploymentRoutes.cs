@@ -166,13 +166,11 @@ internal static class DeploymentRoutes
         return FilesOf(await RolloutRoutes.HandleOf(request).GetModulesAsync(version, request.Cancellation));
     }
 
-    public static async Task<(string Name, ProgramSource Source, DeployOptions Options)> ReadAsync(ApiRequest request)
+    public static async Task<(T Body, ProgramSource Source, DeployOptions Options)> ReadAsync<T>(ApiRequest request)
+        where T : DeployRequest
     {
         string name = ProgramId.Create(request.Client.Tenant, request.Segment("deployment")).Name;
-        DeployRequest body = await request.ReadAsync<DeployRequest>(
-            request.Options.MaxDeployBytes,
-            nameof(IridiumApiOptions.MaxDeployBytes)
-        );
+        T body = await request.ReadAsync<T>(request.Options.MaxDeployBytes, nameof(IridiumApiOptions.MaxDeployBytes));
         if (body.Arguments?.Contains(null) == true)
             throw ApiProblem.BadRequest("'arguments' must be an array of strings.");
         CheckSourceSize(body, request.Options.MaxSourceBytes);
@@ -184,14 +182,35 @@ internal static class DeploymentRoutes
             body.Modules ?? [],
             files
         );
+        if (body.KeepFiles)
+            source = await KeepFilesAsync(request, source);
         TimeSpan? expiry = body.ExpireAfter is { } idle ? Duration.Parse(idle, "expireAfter", Duration.Max) : null;
-        return (name, source, RolloutRoutes.OptionsOf(request, body) with { ExpireAfter = expiry });
+        return (body, source, RolloutRoutes.OptionsOf(request, body) with { ExpireAfter = expiry });
+    }
+
+    private static async Task<ProgramSource> KeepFilesAsync(ApiRequest request, ProgramSource source)
+    {
+        if (source.Modules.Count + source.Files.Count > 0)
+            throw ApiProblem.BadRequest("'keepFiles' cannot be combined with 'modules' or 'files'.");
+        // A draft and an error show the kept files.
+        if (!request.Caller.HasAny(IridiumRoles.Read))
+            throw ApiProblem.Forbidden("'keepFiles' needs the role read or draft.");
+        if (await request.Client.GetDeploymentAsync(request.Segment("deployment"), request.Cancellation) is null)
+            return source;
+        ProgramSource? current = await RolloutRoutes.HandleOf(request).GetSourceAsync(null, request.Cancellation);
+        if (current is null)
+            return source;
+        // The main module can also be among the files that a program carries, and both must have the same text.
+        var files = current.Files.ToDictionary();
+        if (files.ContainsKey(current.File))
+            files[current.File] = Encoding.UTF8.GetBytes(source.Text);
+        return current with { Text = source.Text, Files = ProgramFiles.From(files) };
     }
 
     private static async Task PlanAsync(ApiRequest request)
     {
-        (string name, ProgramSource source, DeployOptions options) = await ReadAsync(request);
-        DeploymentHandle deployment = request.Client.GetDeploymentHandle(name);
+        (_, ProgramSource source, DeployOptions options) = await ReadAsync<DeployRequest>(request);
+        DeploymentHandle deployment = RolloutRoutes.HandleOf(request);
         await RolloutRoutes.RespondAsync(request, async (progress, cancellation) =>
             PlanResult.Of(await deployment.PlanAsync(source, options with { Progress = progress }, cancellation))
         );
@@ -199,7 +218,8 @@ internal static class DeploymentRoutes
 
     private static async Task<DeployResult> DeployAsync(ApiRequest request)
     {
-        (string name, ProgramSource source, DeployOptions options) = await ReadAsync(request);
+        (_, ProgramSource source, DeployOptions options) = await ReadAsync<DeployRequest>(request);
+        string name = request.Segment("deployment");
         return ResultOf(request, await request.Client.DeployAsync(name, source, options, request.Cancellation));
     }
 

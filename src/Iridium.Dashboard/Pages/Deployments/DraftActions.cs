@@ -53,7 +53,7 @@ internal static class DraftActions
         JsonElement? data = ParseData(visit.Field("data"));
         ProgramSource source = await Draft.ReadAsync(visit);
         EventTrial trial = await HandleOf(visit)
-            .TryEventAsync(source, visit.Field("event").Trim(), data, visit.Cancellation);
+            .TryEventAsync(source, visit.Field("event").Trim(), data, options: null, visit.Cancellation);
         return BacktestView.Render(visit, trial);
     }
 

@@ -5,6 +5,7 @@ using System.Text.RegularExpressions;
 using Iridium.Actors;
 using Iridium.Actors.Features.Deployments;
 using Iridium.AspNetCore.Routes;
+using Iridium.Mcp.Tools;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Client;
@@ -79,7 +80,7 @@ internal static partial class DeploymentCommands
             ),
             new ClientCommand(
                 "stubs",
-                "Write .pyi files of what the server offers its programs, for editors and `iridium check`",
+                "Write .pyi files of what the server offers its programs, and AGENTS.md, a guide for assistants",
                 [folder],
                 session => WriteStubsAsync(session, session.Get(folder))
             ),
@@ -164,7 +165,10 @@ internal static partial class DeploymentCommands
     {
         SourceFile[] stubs = (await session.Api.GetAsync<SourceFile[]>("/stubs")).Value;
         // The server is trusted with the contents, not with paths outside the folder.
-        foreach (SourceFile stub in stubs.Where(stub => StubFile().IsMatch(stub.File)))
+        IEnumerable<SourceFile> files = stubs.Where(stub => StubFile().IsMatch(stub.File));
+        if (!Path.Exists(Path.Combine(folder, Guide.FileName)))
+            files = files.Append(new(Guide.FileName, Guide.Text));
+        foreach (SourceFile stub in files)
         {
             string file = Path.Combine(folder, stub.File);
             await FileCommands.UseLocalAsync(file, () =>

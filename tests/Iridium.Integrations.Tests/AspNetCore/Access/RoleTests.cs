@@ -39,7 +39,7 @@ public sealed class RoleTests(SecuredApplication app) : IClassFixture<SecuredApp
     )]
     [InlineData(IridiumRoles.Monitor, "checkHostContract")]
     [InlineData(IridiumRoles.Read, "")]
-    [InlineData(IridiumRoles.Draft, "planDeployment planRollback planSettings saveDraft deleteDraft")]
+    [InlineData(IridiumRoles.Draft, "planDeployment planRollback planSettings saveDraft deleteDraft tryEvent")]
     public async Task Every_route_rejects_and_audits_too_weak_a_role(IridiumRoles role, string allowed)
     {
         string token = await app.CreateTokenAsync(role);

@@ -1,27 +1,47 @@
 using System.IO.Pipelines;
 using System.Net;
 using System.Security.Claims;
+using Iridium.Actors.Engine.Diagnostics;
 using Iridium.AspNetCore.Http;
-using Iridium.AspNetCore.Routes;
-using Microsoft.AspNetCore.Http;
+using Iridium.Client.Http;
+using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Routing.Template;
 
-namespace Iridium.Node.Endpoints;
+namespace Iridium.AspNetCore.Routes;
 
 /// <summary>
 /// Serves requests with the routes of the HTTP API, without a server. Access control, admission and the audit log apply
 /// as they do on the network.
 /// </summary>
 /// <param name="services">The services of the node's own host.</param>
+/// <param name="identify">Says who sends a request.</param>
 /// <param name="aborted">
 /// Ends the requests, whose responses can be streams that outlast <see cref="SendAsync"/>.
 /// </param>
-internal sealed class InProcessApi(IServiceProvider services, ClaimsPrincipal user, CancellationToken aborted)
+internal sealed class InProcessApi(IServiceProvider services, Action<HttpContext> identify, CancellationToken aborted)
     : HttpMessageHandler
 {
     private readonly RequestPipeline _pipeline = new(services);
     private readonly RouteTable _table = new(services);
+
+    /// <summary>Returns a client whose requests come from a user. The caller disposes its HTTP client.</summary>
+    public static ApiClient Connect(IServiceProvider services, ClaimsPrincipal user, CancellationToken aborted) =>
+        Connect(services, aborted, context =>
+        {
+            context.User = user;
+            context.SetEndpoint(new Endpoint(null, new EndpointMetadataCollection(new AuthorizeAttribute()), null));
+        });
+
+    /// <summary>Returns a client whose requests are part of one that has been admitted for a caller.</summary>
+    public static ApiClient Connect(HttpContext outer, IridiumCaller caller, CancellationToken aborted) =>
+        Connect(outer.RequestServices, aborted, context =>
+        {
+            context.Features.Set(caller);
+            (context.Request.Scheme, context.Request.Host) = (outer.Request.Scheme, outer.Request.Host);
+            context.Request.PathBase = outer.Request.PathBase;
+            context.Connection.RemoteIpAddress = outer.Connection.RemoteIpAddress;
+        });
 
     protected override async Task<HttpResponseMessage> SendAsync(
         HttpRequestMessage request,
@@ -29,12 +49,10 @@ internal sealed class InProcessApi(IServiceProvider services, ClaimsPrincipal us
     )
     {
         var body = new Pipe();
-        var context = new DefaultHttpContext
-        {
-            RequestServices = services,
-            User = user,
-            RequestAborted = aborted,
-        };
+        var context = new DefaultHttpContext { RequestServices = services, RequestAborted = aborted };
+        identify(context);
+        // This request takes a permit of its own, which it would never get if those that wait for it held them all.
+        RequestMeter.Current?.ReleasePermit();
         context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget = request.RequestUri!.PathAndQuery;
         context.Request.Method = request.Method.Method;
         context.Request.Path = PathString.FromUriComponent(request.RequestUri.AbsolutePath);
@@ -56,6 +74,12 @@ internal sealed class InProcessApi(IServiceProvider services, ClaimsPrincipal us
         };
         response.Content.Headers.TryAddWithoutValidation("Content-Type", context.Response.ContentType);
         return response;
+    }
+
+    private static ApiClient Connect(IServiceProvider services, CancellationToken aborted, Action<HttpContext> identify)
+    {
+        var http = new HttpClient(new InProcessApi(services, identify, aborted)) { Timeout = Timeout.InfiniteTimeSpan };
+        return new ApiClient(http, "node://local", aborted);
     }
 
     private ApiRoute Match(HttpRequest request)
