@@ -12,6 +12,8 @@ namespace Iridium.Dashboard;
 /// <summary>Maps Iridium's dashboard.</summary>
 public static class IridiumDashboardExtensions
 {
+    private const IridiumRoles Drafts = IridiumRoles.Draft | Deploy;
+
     private static readonly DashboardRoute[] OfOperators =
     [
         Section("failures", Failures, "Failures", FailuresPage.RenderListAsync),
@@ -80,11 +82,15 @@ public static class IridiumDashboardExtensions
         Form("try-retry", Programs | Activity, RetryActions.TryAsync, Operate),
         Form("retry", Programs | Activity, RetryActions.RetryAsync, Operate),
         Form("dismiss", Programs | Activity, ProgramActions.DismissAsync, Operate),
-        Form("check", Deployments | Automations, DraftActions.CheckAsync, Deploy),
-        Form("try", Deployments | Automations, DraftActions.TryAsync, Deploy),
-        Form("test", Deployments | Automations, DraftActions.TestAsync, Deploy),
-        Form("plan", Deployments | Automations, DraftActions.PlanAsync, Deploy),
+        Form("check", Deployments | Automations, DraftActions.CheckAsync, Drafts),
+        Form("try", Deployments | Automations, DraftActions.TryAsync, Drafts),
+        Form("test", Deployments | Automations, DraftActions.TestAsync, Drafts),
+        Form("plan", Deployments | Automations, DraftActions.PlanAsync, Drafts),
         Form("deploy", Deployments | Automations, DraftActions.DeployAsync, Deploy),
+        Page("proposal", Deployments | Automations, ProposalPage.RenderAsync),
+        Form("save-draft", Deployments | Automations, EditorDraft.SaveAsync, Drafts),
+        Light(Form("discard-draft", Deployments | Automations, ProposalPage.DiscardAsync, Drafts)),
+        Form("deploy-draft", Deployments | Automations, ProposalPage.DeployAsync, Deploy),
         Form("rollback-plan", Deployments | Automations, RollbackActions.PlanAsync, Deploy),
         Form("rollback", Deployments | Automations, RollbackActions.RollBackAsync, Deploy),
     ];

@@ -351,10 +351,10 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
 
     public DraftHandle GetDraftHandle(string name) => new(this, GetDeploymentHandle(name).Name);
 
-    /// <summary>Lists the stored drafts by name.</summary>
-    public IAsyncEnumerable<DraftSummary> ListDraftsAsync(CancellationToken cancellationToken) =>
+    /// <summary>Lists the stored drafts by name, or only that of one deployment.</summary>
+    public IAsyncEnumerable<DraftSummary> ListDraftsAsync(string? only, CancellationToken cancellationToken) =>
         context.ReadAllAsync<DraftSummary>(
-            (store, last) => store.Drafts.ListAsync(tenant, last?.Name, ClientContext.Page),
+            (store, last) => store.Drafts.ListAsync(tenant, last?.Name, ClientContext.Page, only),
             cancellationToken
         );
 

@@ -169,20 +169,10 @@ const t = (text, ...values) => (JSON.parse(document.documentElement.dataset.text
     return new Promise(resolve => dialog.addEventListener('close', () => resolve(dialog.returnValue === 'yes'), { once: true }));
   }
 
-  /** Removes this dashboard's drafts, which the browser's next user could read. Returns false if the user objects. */
-  async function discardDrafts() {
-    const prefix = `iridium-draft ${new URL('editor', location).pathname} `;
-    const keys = Object.keys(storage ?? {}).filter(key => key.startsWith(prefix));
-    if (keys.length && !await confirmed('Sign out, and discard the drafts that you have not deployed?')) return false;
-    keys.forEach(key => storage.removeItem(key));
-    return true;
-  }
-
   async function submit(form, button) {
     // The page can refresh while the dialog is open, so the request is fixed first.
     const url = button?.getAttribute('formaction') ?? form.getAttribute('action');
     if (form.dataset.confirm && !await confirmed(form.dataset.confirm)) return;
-    if ('signOut' in form.dataset && !await discardDrafts()) return;
     if (form.isBusy) return;
     form.isBusy = true;
     button?.setAttribute('aria-busy', 'true');

@@ -1,10 +1,9 @@
-// The editor page. It keeps the draft in Monaco's models, and adds it to each form that is marked data-draft.
+// The editor page. It has the draft in Monaco's models, saves it in the store, and adds it to each form that is marked data-draft.
 (async () => {
   const element = id => document.getElementById(id);
   const settings = element('workspace').dataset, isEditable = settings.editable === 'true';
   const nameField = document.querySelector('[name=deployment]'), mainText = document.querySelector('[data-main]');
   const version = new URL(settings.page, location).searchParams.get('version');
-  const storageKey = `iridium-draft ${location.pathname} ${settings.keyOfDraft}`;
 
   // Monaco's own entry point would load all its languages, so its parts are put together here.
   self.MonacoEnvironment = { getWorker: () => new Worker(`${settings.monaco}/${settings.worker}.js`) };
@@ -121,32 +120,43 @@
     return form;
   }
 
-  let isKept = true;
+  const noteField = document.querySelector('[name=note]');
+  const bodyOfDraft = () => { const body = addDraft(new URLSearchParams()); body.set('note', noteField.value); return body; };
+  let saveTimer, savedBody, saves = Promise.resolve(), canSave = true;
 
-  /** The draft stays in the browser after the tab is closed. If the browser denies that, leaving asks first. */
-  function keepDraft() {
-    const draft = { version, name: nameField?.value, removed: [...removed], texts: changedFiles().map(file => [file.path, file.model.getValue()]) };
-    try {
-      if (hasDraft()) localStorage.setItem(storageKey, JSON.stringify(draft));
-      else localStorage.removeItem(storageKey);
-      isKept = true;
-    } catch {
-      isKept = false;
-    }
+  /** Saves take turns, because each needs the revision of the one before. */
+  function saveSoon() {
+    element('saved').dataset.pending = '';
+    clearTimeout(saveTimer);
+    saveTimer = setTimeout(() => { saves = saves.then(() => save()); }, 500);
   }
 
-  function readKeptDraft() {
-    try { return JSON.parse(localStorage.getItem(storageKey)); } catch { return null; }
+  async function save(keepalive = false) {
+    const body = bodyOfDraft(), { name = '', revision = '' } = element('saved').dataset;
+    if (hasDeployed || `${body}` === savedBody || (!hasDraft() && !name)) return delete element('saved').dataset.pending;
+    if (nameField?.value === '') return showUnsaved(create('p', { className: 'muted' }, t('Give it a name, so that your draft can be saved.')));
+    const address = `${settings.save}&${new URLSearchParams({ saved: name, revision, unchanged: hasDraft() ? '' : 'true' })}`;
+    const response = await fetch(address, { method: 'POST', headers: { 'Iridium-Dashboard': '1' }, body, keepalive }).catch(() => null);
+    const reply = new DOMParser().parseFromString(await response?.text().catch(() => '') ?? '', 'text/html'), saved = reply.getElementById('saved');
+    if (!saved) return showUnsaved(create('p', { className: 'error' }, t('Your latest changes are not saved.')), ...reply.querySelectorAll('.notice'));
+    element('saved').replaceWith(saved);
+    savedBody = `${body}`;
+    showUnsaved();
+    if (`${bodyOfDraft()}` !== savedBody) saveSoon();
+    // A reload must find the draft of a deployment that has only now got its name.
+    if (nameField && saved.dataset.editor) history.replaceState(null, '', saved.dataset.editor);
+  }
+
+  function showUnsaved(...reasons) {
+    canSave = reasons.length === 0;
+    element('unsaved').replaceChildren(...reasons);
+    element('saved').hidden = !canSave;
   }
 
   async function restore(draft) {
-    if (nameField) nameField.value = draft.name;
+    noteField.value = draft.note ?? '';
     for (const [path, text] of draft.texts) (await load(path)).model.setValue(text);
     draft.removed.forEach(remove);
-    element('restored').hidden = !hasDraft();
-    element('restored').firstElementChild.textContent = draft.version === version
-      ? 'This is the draft that you left. It is not deployed.'
-      : `This is the draft that you made of version ${draft.version}. Choose Changes to see whether it would undo anything in version ${version}.`;
   }
 
   function remove(path) {
@@ -164,7 +174,7 @@
     element('planning')?.querySelector('button').click();
     for (const id of ['plan', 'trial', 'tests']) element(id)?.replaceChildren();
     drawTabs();
-    keepDraft();
+    if (savedBody !== undefined) saveSoon();
     latestCheck++;
     clearTimeout(checkTimer);
     checkTimer = setTimeout(check, 300);
@@ -231,11 +241,14 @@
   function startEditing() {
     for (const form of document.querySelectorAll('form[data-draft]')) {
       form.addEventListener('formdata', ({ formData }) => addDraft(formData));
-      form.addEventListener('leave', () => { hasDeployed = true; keepDraft(); });
+      form.addEventListener('leave', () => { hasDeployed = true; });
     }
-    addEventListener('beforeunload', event => { if (hasDraft() && !isKept) event.preventDefault(); });
+    // Only a change saves, or opening a draft would base it on a version that its author has not seen.
+    savedBody = `${bodyOfDraft()}`;
+    noteField.addEventListener('input', saveSoon);
+    addEventListener('pagehide', () => save(true));
+    addEventListener('beforeunload', event => { if (hasDraft() && !canSave) event.preventDefault(); });
     nameField?.addEventListener('input', onChange);
-    element('discard').onclick = () => { hasDeployed = true; keepDraft(); location.reload(); };
     element('remove-file').onclick = () => remove(current.path);
     element('new-file').onclick = () => { element('naming').firstElementChild.reset(); element('naming').showModal(); };
     element('cancel-naming').onclick = () => element('naming').close();
@@ -277,7 +290,6 @@
     show(await load(path));
     if (removed.delete(path)) onChange();
   });
-  const kept = isEditable && readKeptDraft();
-  if (kept) await restore(kept);
+  if (element('restored')) await restore(JSON.parse(element('restored').dataset.stored));
   if (isEditable) startEditing();
 })();

@@ -85,7 +85,7 @@ internal static class Layout
         Html signOut = When(
             TokenSignIn.IsSignedIn(visit.Context),
             $"""
-            <form method="post" action="sign-in" data-reload data-sign-out>
+            <form method="post" action="sign-in" data-reload>
               <button title="{visit.Caller.Name}">{T("Sign out")}</button></form>
             """
         );

@@ -75,6 +75,9 @@ internal sealed record Visit(
 
     public bool Can(IridiumRoles role) => !IsReadOnly && Caller.HasAny(role);
 
+    /// <summary>Whether the user may edit, try and save drafts.</summary>
+    public bool CanDraft => Can(IridiumRoles.Draft | IridiumRoles.Deploy);
+
     /// <summary>Returns whether the user may start or cancel a job with this action.</summary>
     public bool CanRun(JobAction action) => Can(IridiumAuthorization.RoleFor(action));
 

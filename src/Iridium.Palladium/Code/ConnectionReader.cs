@@ -40,7 +40,7 @@ internal sealed class ConnectionReader(ModuleIndex index)
     }
 
     /// <returns>-1 for the constructor of a session; null for a function that sends no request.</returns>
-    private static int? UrlPositionOf(string origin)
+    public static int? UrlPositionOf(string origin)
     {
         int dot = Math.Max(0, origin.LastIndexOf('.'));
         bool isOfHttp =

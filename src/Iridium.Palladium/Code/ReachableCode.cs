@@ -21,7 +21,7 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     /// <summary>
     /// The function of <see cref="Imports.ImportModule"/> that exactly the programs which can load code have.
     /// </summary>
-    public const string ImportFunction = "import_module";
+    private const string ImportFunction = "import_module";
 
     private static readonly HashSet<string> Loaders = ["compile", "exec", "eval", "__import__", "__builtins__"];
 
@@ -122,6 +122,10 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
         _reached.Any(pair =>
             pair.Key.IsLibrary ? LibraryCanLoadCode(pair.Key, pair.Value) : CanLoadCode(pair.Key.Names)
         );
+
+    /// <inheritdoc cref="CanLoadCode()"/>
+    public static bool CanLoadCode(ProgramCode program) =>
+        program.SlotOf(program.ModulesByName.GetValueOrDefault(Imports.ImportModule, -1), ImportFunction) >= 0;
 
     /// <summary>Includes all of each module, because code that arrives later can use any part of it.</summary>
     /// <param name="modules">The modules of the image. The list grows as their imports are followed.</param>

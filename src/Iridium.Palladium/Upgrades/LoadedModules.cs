@@ -19,7 +19,11 @@ internal sealed class LoadedModules
     {
         _request = request;
         // Without this, a module that both versions have would count as removed, and its old code would stay.
-        if (request.Machine.Image.Values is { } old && request.Version.Values is { } version && CanLoadCode(version))
+        if (
+            request.Machine.Image.Values is { } old
+            && request.Version.Values is { } version
+            && ReachableCode.CanLoadCode(version)
+        )
             _names.UnionWith(old.Modules.Skip(2).Select(module => module.Name));
     }
 
@@ -56,8 +60,4 @@ internal sealed class LoadedModules
         }
         return ModuleEmbedder.ImageOf(machine);
     }
-
-    private static bool CanLoadCode(ProgramCode program) =>
-        program.SlotOf(program.ModulesByName.GetValueOrDefault(Imports.ImportModule, -1), ReachableCode.ImportFunction)
-        >= 0;
 }

@@ -1,4 +1,5 @@
 using Iridium.Palladium;
+using Iridium.Palladium.Analysis;
 using Iridium.Palladium.Code;
 using Iridium.Palladium.Upgrades;
 using Iridium.Runtime.Backtests;
@@ -51,6 +52,7 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
             ReadHandlers read => ReadHandlers(read),
             FindUndefinedNames find => FindUndefinedNames(find),
             CompareMeanings compare => CompareMeanings(compare),
+            ReadAbilities read => new AbilitiesRead([.. AbilityReader.Read(images.Verify(read.Image))]),
             ReadInterface read => new InterfaceRead(WriterOf(read.Image).Describe()),
             WriteOpenApi write => new OpenApiWritten(WriterOf(write.Image).WriteOpenApi(write.Template)),
             BindArguments bind => CallBinder.Bind(

@@ -156,6 +156,11 @@ internal sealed record MeaningsCompared(ImmutableArray<string> Changes) : Worker
     public const int Max = 20;
 }
 
+/// <summary>Finds what a version can do outside itself. The answer is <see cref="AbilitiesRead"/>.</summary>
+internal sealed record ReadAbilities(Blob Image) : WorkerRequest;
+
+internal sealed record AbilitiesRead(ImmutableArray<Palladium.Analysis.Ability> Abilities) : WorkerResponse;
+
 /// <summary>Describes the functions of an image. The answer is <see cref="InterfaceRead"/>.</summary>
 internal sealed record ReadInterface(Blob Image) : WorkerRequest;
 

@@ -58,7 +58,7 @@ public sealed class StoredDraftTests : IAsyncLifetime
 
         await Client.DeleteDeploymentAsync("shop");
 
-        Assert.Equal(["new"], await Client.ListDraftsAsync(default).Select(draft => draft.Name).ToListAsync());
+        Assert.Equal(["new"], await Client.ListDraftsAsync(null, default).Select(draft => draft.Name).ToListAsync());
     }
 
     [Fact]

@@ -286,11 +286,13 @@ public sealed class AutomationsBrowserTests(BillingHost host) : IClassFixture<Bi
         Assert.StartsWith("from iridium import on\nfrom billing import send_mail, is_paid\n", draft);
         Assert.Contains("    is_paid(event.subject)\n\n\n@on(\"invoice.voided\")", draft);
 
+        await tab.Page.TypeAsync("[name=deployment]", "thanks");
+        await tab.ShowsAsync("#saved[data-name=thanks]", "The draft is saved");
         string address = tab.Page.Url;
         IPage next = await tab.Page.Browser.NewPageAsync();
         await tab.Page.CloseAsync();
         await next.GoToAsync(address);
-        await next.WaitForSelectorAsync("#restored:not([hidden])");
+        await next.WaitForSelectorAsync("#restored");
         await next.WaitForSelectorAsync("#problems .good");
         Assert.Equal(draft, await next.EvaluateExpressionAsync<string>(Read));
         tab.AssertNoProblems();

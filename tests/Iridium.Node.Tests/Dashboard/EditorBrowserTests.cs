@@ -39,8 +39,9 @@ public sealed class EditorBrowserTests(DashboardHost host) : IClassFixture<Dashb
         await WriteAndRunAsync(tab);
         await TestAsync(tab);
 
+        await tab.ShowsAsync("#saved:not([data-pending])", "The draft is saved");
         await tab.Page.ReloadAsync();
-        await tab.ShowsAsync("#restored:not([hidden])", "the draft that you left");
+        await tab.ShowsAsync("#restored", "This is the saved draft");
         await tab.ShowsAsync("#tabs .changed", "test_blog.py");
         await tab.ShowsAsync("#problems", "No errors");
         await tab.ClickAsync("#show-changes");
@@ -59,17 +60,16 @@ public sealed class EditorBrowserTests(DashboardHost host) : IClassFixture<Dashb
         await tab.ShowsAsync(".list", "rollback to v1");
         await tab.FollowAsync("a", "Edit");
         await tab.ShowsAsync("#problems", "No errors");
-        await tab.ShowsAsync("#restored[hidden]", "");
+        Assert.Null(await host.Acme.GetDraftHandle("blog").GetAsync(default));
         tab.AssertNoProblems();
     }
 
     [Fact]
-    public async Task Signing_out_removes_the_drafts_from_the_browser()
+    public async Task A_draft_is_saved_under_its_name_and_the_browser_keeps_nothing()
     {
-        const string CountDrafts = "Object.keys(localStorage).filter(key => key.startsWith('iridium-draft')).length";
         IssuedToken issued = await host
             .Services.GetRequiredService<IIridiumTokens>()
-            .CreateAsync("author", IridiumRoles.Read | IridiumRoles.Deploy, "leaving");
+            .CreateAsync("author", IridiumRoles.Draft, "leaving");
         await using DashboardTab tab = await DashboardTab.OpenAsync();
         await tab.Page.GoToAsync($"{host.Address}tokens/");
         await tab.Page.TypeAsync("[name=token]", issued.Secret);
@@ -77,14 +77,20 @@ public sealed class EditorBrowserTests(DashboardHost host) : IClassFixture<Dashb
         await tab.Page.GoToAsync($"{host.Address}tokens/editor");
         await tab.ShowsAsync("#problems", "No errors");
         await tab.Page.EvaluateExpressionAsync("monaco.editor.getModels()[0].setValue('private = 1')");
-        await tab.Page.WaitForExpressionAsync($"{CountDrafts} === 1");
+        await tab.ShowsAsync("#unsaved", "Give it a name");
+        await tab.Page.TypeAsync("[name=deployment]", "first");
+        await tab.ShowsAsync("#saved[data-name=first]", "");
+        await tab.Page.TypeAsync("[name=deployment]", "-rule");
+        await tab.ShowsAsync("#saved[data-name=first-rule]", "");
 
-        await tab.ClickAsync("button", "Sign out");
-        await tab.ShowsAsync("#confirm[open]", "discard the drafts");
-        await tab.FollowAsync("#confirm button", "Confirm");
+        await tab.FollowAsync("button", "Sign out");
 
         await tab.ShowsAsync("button", "Sign in");
-        Assert.Equal(0, await tab.Page.EvaluateExpressionAsync<int>(CountDrafts));
+        Assert.Equal(0, await tab.Page.EvaluateExpressionAsync<int>("localStorage.length"));
+        Assert.Equal(
+            "first-rule",
+            (await host.Acme.ForTenant("leaving").ListDraftsAsync(null, default).SingleAsync()).Name
+        );
     }
 
     [Fact]

@@ -115,7 +115,7 @@ public sealed class Server : IAsyncDisposable
         if (tenant is null)
             return;
         var client = (IridiumClient)_app.Services.GetDesks()[tenant].Tenant;
-        await foreach (var summary in client.ListDraftsAsync(default))
+        await foreach (var summary in client.ListDraftsAsync(null, default))
         {
             if (await client.GetDraftHandle(summary.Name).GetAsync(default) is not { } draft)
                 continue;

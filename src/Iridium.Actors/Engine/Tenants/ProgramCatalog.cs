@@ -112,10 +112,11 @@ internal sealed class ProgramCatalog(StoreSession session, TenantRegistry tenant
         return found;
     }
 
-    public async Task<Deployment> DescribeAsync(DeploymentRecord record)
-    {
-        Template template = await GetTemplateAsync(record.Tenant, record.Template.Hex).ConfigureAwait(false);
-        return new Deployment
+    public async Task<Deployment> DescribeAsync(DeploymentRecord record) =>
+        Describe(record, await GetTemplateAsync(record.Tenant, record.Template.Hex).ConfigureAwait(false));
+
+    public static Deployment Describe(DeploymentRecord record, Template template) =>
+        new()
         {
             Tenant = record.Tenant,
             Name = record.Name,
@@ -140,7 +141,6 @@ internal sealed class ProgramCatalog(StoreSession session, TenantRegistry tenant
                     ? TimeSpan.FromMilliseconds(Math.Min(template.ExpireAfter, StoredEvent.MaxTime / 1000))
                     : null,
         };
-    }
 
     public static DeploymentTrigger Describe(Handler handler) =>
         handler.Times switch

@@ -3,8 +3,20 @@ using Iridium.Actors.Engine.Node;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Tenants;
 using Iridium.Client.Http;
+using Iridium.Palladium.Analysis;
 
 namespace Iridium.Actors.Features.Deployments;
+
+/// <summary>What the person who approves a draft compares between it and the current version.</summary>
+internal sealed record VersionOutline(
+    Deployment Version,
+    IReadOnlyList<string> Arguments,
+    IReadOnlyList<Ability> Abilities
+);
+
+/// <param name="Current">Null if the deployment is new.</param>
+/// <param name="Plan">Null unless it was asked for.</param>
+internal sealed record DraftReview(VersionOutline? Current, VersionOutline Proposed, DeploymentPlan? Plan);
 
 /// <summary>The stored draft of a deployment, which need not exist yet.</summary>
 /// <remarks>
@@ -97,6 +109,33 @@ internal sealed class DraftHandle(IridiumClient client, string name)
             ),
             hasEffect: isDeleted => isDeleted
         );
+
+    /// <summary>Finds out what a draft would change. Nothing in the result is its author's claim.</summary>
+    /// <param name="plans">Whether to run its plan, which calls the read-only host functions.</param>
+    public async Task<DraftReview> ReviewAsync(DeploymentDraft draft, bool plans, CancellationToken cancellationToken)
+    {
+        NodeServices node = await Context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        TenantTools tools = await node.ToolsOfAsync(Tenant, name).ConfigureAwait(false);
+        Deployer deployer = await client
+            .GetDeploymentHandle(name)
+            .OpenAsync(draft.ToOptions(), cancellationToken)
+            .ConfigureAwait(false);
+        Candidate candidate = await deployer.CompileAsync(draft.ToSource()).ConfigureAwait(false);
+        return new(
+            candidate.Previous is { } previous ? await OutlineAsync(previous).ConfigureAwait(false) : null,
+            await OutlineAsync(candidate.Code).ConfigureAwait(false),
+            plans ? await deployer.PlanAsync(candidate).ConfigureAwait(false) : null
+        );
+
+        async Task<VersionOutline> OutlineAsync(StoredVersion code)
+        {
+            var read = await tools
+                .AskAsync<AbilitiesRead>(new ReadAbilities(code.Image!), cancellationToken)
+                .ConfigureAwait(false);
+            var record = new DeploymentRecord(Tenant, name, code.Template.Version, default, default, draft.SavedAt);
+            return new(ProgramCatalog.Describe(record, code.Template), code.Template.Arguments, read.Abilities);
+        }
+    }
 
     /// <summary>Deploys the revision that a person has seen onto the version on which it is based.</summary>
     /// <param name="options">Those of the person. The note, if any, replaces that of the draft.</param>

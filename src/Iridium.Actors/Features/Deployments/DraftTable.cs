@@ -91,11 +91,13 @@ internal sealed class DraftTable(SqlDatabase database)
             row => row.Bytes("data")
         );
 
-    public Task<DraftSummary?> FindSummaryAsync(string tenant, string name) =>
-        database.FindAsync(tenant, $"{Summaries(tenant)} AND name = {name}", Read);
-
-    public Task<IReadOnlyList<DraftSummary>> ListAsync(string tenant, string? after, int limit) =>
-        database.QueryAsync(tenant, $"{Summaries(tenant)} AND name > {after ?? ""} ORDER BY name LIMIT {limit}", Read);
+    /// <param name="only">The name of the one that is wanted; null for all.</param>
+    public Task<IReadOnlyList<DraftSummary>> ListAsync(string tenant, string? after, int limit, string? only = null)
+    {
+        SqlText rows =
+            $"{Summaries(tenant)} AND name > {after ?? ""} {SqlText.If(only is not null, $"AND name = {only}")}";
+        return database.QueryAsync(tenant, $"{rows} ORDER BY name LIMIT {limit}", Read);
+    }
 
     /// <param name="check">Gets the draft that is replaced, or null, under the tenant's lock. It can throw.</param>
     public async Task SaveAsync(
@@ -107,9 +109,10 @@ internal sealed class DraftTable(SqlDatabase database)
     )
     {
         string name = draft.Deployment;
-        DraftSummary? earlier = await FindSummaryAsync(tenant, name).ConfigureAwait(false);
+        IReadOnlyList<DraftSummary> earlier = await ListAsync(tenant, after: null, limit: 1, name)
+            .ConfigureAwait(false);
         // An editor saves after every pause, so only the growth counts.
-        long growth = RowBytes + json.Length - (earlier?.Bytes ?? 0);
+        long growth = RowBytes + json.Length - earlier.Sum(one => one.Bytes);
         if (growth > 0)
             await database.Storage.RequireRoomAsync(tenant, growth, maxStoredBytes, "The draft").ConfigureAwait(false);
         await database

@@ -63,7 +63,7 @@ internal sealed record AutomationView(
         Html settings = When(hasSettings, $"""<div class="chips">{SettingsForm.Summary(automation.Settings)}</div>""");
         Html origin = When(automation.Recipe is not null, Badge(T("Recipe"), ""));
         string? about = isListed ? null : RecipeOf(automation)?.Description;
-        string edit = Visit.Can(IridiumRoles.Deploy) ? T("Edit the code") : T("View the code");
+        string edit = Visit.CanDraft ? T("Edit the code") : T("View the code");
         return $"""
             <section class="card automation" data-path="{name}" aria-label="{TitleOf(automation)}">
               <header>{SwitchActions.Render(Visit, automation, TitleOf(automation))}

@@ -29,7 +29,7 @@ internal static class AutomationsPage
         AutomationView view = await AutomationView.ReadAsync(visit);
         Html cards = await EachAsync(found.Take(ShortPageSize), one => view.RenderAsync(one, isListed: true));
         Html pager = Pager(visit, "skip", found.Count > ShortPageSize ? skip + ShortPageSize : null);
-        bool canAdd = visit.Can(IridiumRoles.Deploy);
+        bool canAdd = visit.CanDraft;
         Html add = canAdd
             ? LinkButton(visit.Link("editor"), T("New automation"), found.Count > 0 ? "primary" : "")
             : None;
@@ -42,7 +42,8 @@ internal static class AutomationsPage
                 T("Automations"),
                 None,
                 add
-            )}{Outcome}<div>{welcome}</div><div id="automations">{cards}</div>{pager}
+            )}{Outcome}<div>{welcome}</div>
+            {await ProposalPage.RenderListAsync(visit)}<div id="automations">{cards}</div>{pager}
             <div>{await RecipePage.RenderOffersAsync(visit, view.Recipes)}</div>
               <div>{(canAdd ? FirstScripts(visit) : None)}</div>
             """;
@@ -60,7 +61,7 @@ internal static class AutomationsPage
         string title = view.TitleOf(current);
         Html content = $"""
             {TitleBar(Breadcrumb(visit, "automations", T("Automations"), title), None, None)}{Outcome}
-            {await view.RenderAsync(current, isListed: false)}
+            {await view.RenderAsync(current, isListed: false)}{await ProposalPage.RenderListAsync(visit, current.Name)}
             <div class="columns"><div><div>{settings}</div>
               {await RecentRunsAsync(visit, current)}</div>
               <div>{Versions(visit, versions)}{RedeliveryActions.RenderCard(visit, current)}</div></div>

@@ -1,5 +1,8 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using System.Text.Unicode;
+using Iridium.Client.Http;
+using Iridium.Palladium;
 using Iridium.Vm.Image;
 
 namespace Iridium.Dashboard.Pages;
@@ -44,6 +47,40 @@ internal static partial class Draft
     public static string TextOf(ProgramSource source, string path) =>
         source.Modules.Values.FirstOrDefault(module => module.File == path)?.Text
         ?? (source.Files.TryGetValue(path, out ReadOnlyMemory<byte> bytes) ? Encoding.UTF8.GetString(bytes.Span) : "");
+
+    /// <summary>Returns all files as texts that can be compared, the main module first. Null has none.</summary>
+    /// <remarks>A module and a carried file can have one path and two texts, and neither may hide the other.</remarks>
+    public static PythonModule[] FilesOf(ProgramSource? source) =>
+        source is null
+            ? []
+            :
+            [
+                .. source
+                    .Modules.Values.Select(module => (Path: module.File, module.Text))
+                    .Concat(source.Files.Select(file => (Path: file.Key, Text: TextOf(file.Value.Span))))
+                    .OrderBy(file => file.Path, StringComparer.Ordinal)
+                    .Prepend((Path: source.File, source.Text))
+                    .Distinct()
+                    .GroupBy(file => file.Path)
+                    .SelectMany(same =>
+                        same.Select(
+                            (file, at) => new PythonModule(file.Text, at == 0 ? file.Path : $"{file.Path} //{at + 1}")
+                        )
+                    ),
+            ];
+
+    /// <summary>Whether a stored draft changes only Python files, so that the editor loses nothing of it.</summary>
+    public static bool IsOnlyCode(DeploymentDraft draft, ProgramSource? original) =>
+        draft is { Settings: null or { Count: 0 }, Arguments: null, Grants: null, ExpireAfter: null }
+        && DataOf(draft.ToSource()).SequenceEqual(DataOf(original));
+
+    private static IEnumerable<PythonModule> DataOf(ProgramSource? source) =>
+        FilesOf(source).Skip(1).Where(file => !ModulePath.IsMatch(file.File));
+
+    private static string TextOf(ReadOnlySpan<byte> bytes) =>
+        Utf8.IsValid(bytes)
+            ? Encoding.UTF8.GetString(bytes)
+            : $"SHA-256 {Convert.ToHexStringLower(Hashes.Instance.Sha256(bytes))}";
 
     public static async Task<ProgramSource> ReadAsync(Visit visit)
     {

@@ -114,7 +114,7 @@ internal static class DraftActions
         Html button = plan.HasFailures
             ? (Html)$"""<button class="danger" formaction="{deploy}">Deploy despite the failures</button>"""
             : $"""<button class="primary" formaction="{deploy}">Deploy version {plan.ToVersion}</button>""";
-        bool canDeploy = plan.ToVersion != plan.FromVersion && !plan.HasRejections;
+        bool canDeploy = visit.Can(IridiumRoles.Deploy) && plan.ToVersion != plan.FromVersion && !plan.HasRejections;
         Html actions = When(canDeploy, $"""<div class="row end">{button}</div>""");
         return $"{PlanView.Render(visit, plan)}{actions}";
     }
@@ -125,6 +125,7 @@ internal static class DraftActions
         ProgramSource source = await Draft.ReadAsync(visit);
         DeployOptions options = OptionsOf(visit);
         Deployment deployed = await visit.Client.DeployAsync(Draft.NameOf(visit), source, options, visit.Cancellation);
+        await EditorDraft.ForgetAsync(visit, source);
         visit.SetLocation(visit.Link(visit.IsConsole ? "automation" : "deployment", ("name", deployed.Name)));
         return None;
     }
@@ -159,7 +160,7 @@ internal static class DraftActions
     }
 
     /// <summary>The source of a new deployment must not be taken for the next version of an existing one.</summary>
-    private static async Task CheckNewNameAsync(Visit visit)
+    public static async Task CheckNewNameAsync(Visit visit)
     {
         string name = Draft.NameOf(visit);
         bool isNew = visit.Text("name") is null || visit.Count("version") == 0;

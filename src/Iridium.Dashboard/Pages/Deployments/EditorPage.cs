@@ -5,7 +5,7 @@ using static Iridium.Dashboard.Pages.Parts;
 namespace Iridium.Dashboard.Pages;
 
 /// <summary>
-/// The editor of a deployment's files. Its script, <c>editor.js</c>, keeps the draft and adds it to each of the page's
+/// The editor of a deployment's files. Its script, <c>editor.js</c>, saves the draft and adds it to each of the page's
 /// forms, which <see cref="DraftActions"/> answers.
 /// </summary>
 internal static class EditorPage
@@ -53,7 +53,7 @@ internal static class EditorPage
         bool isRecipe =
             version > 0 && await visit.Client.GetDeploymentAsync(name!, visit.Cancellation) is { Recipe: not null };
         Html reference = ReferenceCard(visit, declared);
-        Html actions = visit.Can(IridiumRoles.Deploy)
+        Html actions = visit.CanDraft
             ? $"""
                 {DeployCard(visit, target)}{reference}
                 {await TrialCardAsync(visit, declared, target)}{TestCard(visit, target)}
@@ -64,9 +64,8 @@ internal static class EditorPage
             <link rel="stylesheet" href="{Assets.Link("monaco/editor.main.css")}">
             <div class="title"><h1><a class="muted" href="{parent}">{parentTitle}</a>
               <span class="muted">/</span> {(version == 0 ? $"New {item}" : $"Edit version {version}")}</h1></div>
-            {When(isRecipe && visit.Can(IridiumRoles.Deploy), Notice($"{AboutRecipe}", "warn"))}
-            <div class="notice info row" id="restored" hidden><span class="grow"></span>
-              <button id="discard">Discard the draft</button></div>
+            {When(isRecipe && visit.CanDraft, Notice($"{AboutRecipe}", "warn"))}
+            {await EditorDraft.RenderAsync(visit, version, source)}<div id="unsaved" aria-live="polite"></div>
             <div class="columns"><div>{Workspace(visit, source, target)}</div><div>{actions}</div></div>
             <dialog id="naming" aria-label="New file"><form method="dialog" class="call">
               <label class="grow">Path of the new file <input name="path" required autocomplete="off"
@@ -98,10 +97,7 @@ internal static class EditorPage
     /// <summary>Lists the product's events. The script adds their fields, and the functions, from the stubs.</summary>
     private static Html ReferenceCard(Visit visit, IReadOnlyList<EventDeclaration> declared)
     {
-        Html insert = When(
-            visit.Can(IridiumRoles.Deploy),
-            $"""<button class="small" type="button">Add a handler</button>"""
-        );
+        Html insert = When(visit.CanDraft, $"""<button class="small" type="button">Add a handler</button>""");
         Html events = Each(declared, one => $"""
                 <details class="function" data-event="{one.Type}"><summary><code>{one.Type}</code></summary>
                   <div class="about">{When(one.Description.Length > 0, $"<p>{one.Description}</p>")}
@@ -129,7 +125,7 @@ internal static class EditorPage
             """
         );
         Html changes = When(
-            visit.Can(IridiumRoles.Deploy),
+            visit.CanDraft,
             $"""
             <button class="small" id="new-file">New file</button>
             <button class="small" id="remove-file" hidden>Remove</button>
@@ -137,11 +133,11 @@ internal static class EditorPage
             """
         );
         Html texts = Each(tabs, path => Text("data-file", path, Draft.TextOf(source, path)));
-        string key = $"{visit.Caller.Name} {visit.Caller.Tenant} {visit.Text("name")} {visit.Text("event")}";
         return $"""
-            <section class="card" id="workspace" aria-label="Files" data-key-of-draft="{key}" data-opened="{opened}"
-              data-line="{visit.Count("line")}" data-editable="{visit.Can(IridiumRoles.Deploy)}"
+            <section class="card" id="workspace" aria-label="Files" data-opened="{opened}"
+              data-line="{visit.Count("line")}" data-editable="{visit.CanDraft}"
               data-page="{visit.Link("editor", target)}" data-check="{visit.Link("check", target)}"
+              data-save="{visit.Link("save-draft", target)}"
               data-monaco="{Assets.Link("monaco")}" data-worker="{Assets.MonacoModule("editor.worker")}"
               data-api="{Assets.MonacoModule("editor.api")}" data-grammar="{Assets.MonacoModule("python")}">
               <header><div id="tabs" role="group" aria-label="Open files"></div>{picker}{changes}</header>

@@ -82,7 +82,7 @@ internal sealed class VersionSources(
     }
 
     private string LinkTo(SourceFile file, int? skip = null) =>
-        visit.Link("deployment", ("name", visit.Name), ("version", version), ("file", file.Name), ("skip", skip));
+        visit.Link(visit.Path, ("name", visit.Name), ("version", version), ("file", file.Name), ("skip", skip));
 
     private Html FileRow(SourceFile file)
     {
