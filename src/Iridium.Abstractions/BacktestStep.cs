@@ -3,7 +3,8 @@ namespace Iridium.Actors;
 /// <summary>One line of what a version did for a subject in a backtest.</summary>
 /// <param name="At">The virtual time.</param>
 /// <param name="Text">It is shortened, and comes from untrusted code.</param>
-internal sealed record BacktestStep(DateTimeOffset At, BacktestStepKind Kind, string Text)
+/// <param name="IsAhead">Whether it is yet to come, if nothing else happens.</param>
+internal sealed record BacktestStep(DateTimeOffset At, BacktestStepKind Kind, string Text, bool IsAhead = false)
 {
     /// <summary>Whether it is an effect that the other version does not have at that time.</summary>
     public bool Differs { get; init; }

@@ -5,8 +5,8 @@ using static System.FormattableString;
 namespace Iridium.Actors;
 
 /// <summary>
-/// What a draft and the current version would have done with the logged events. Both ran on new instances and a virtual
-/// clock, and nothing was changed or sent.
+/// What a draft and the current version would have done with the logged events, and would still do if nothing else
+/// happens. Both ran on new instances and a virtual clock, and nothing was changed or sent.
 /// </summary>
 public sealed record Backtest
 {
@@ -21,19 +21,34 @@ public sealed record Backtest
     /// </summary>
     public long TotalSubjects { get; init; }
 
-    /// <summary>What the draft did.</summary>
+    /// <summary>
+    /// Says in English what differs, such as "12 calls of mail.send would have had another recipient." The names come
+    /// from untrusted code.
+    /// </summary>
+    public string Summary => new BacktestSummary(BacktestSummary.InEnglish).Of(this);
+
+    /// <summary>What the draft did until the present.</summary>
     public required BacktestTotals Draft { get; init; }
 
     /// <summary>What the current version did; <see langword="null"/> if the deployment is new.</summary>
     public BacktestTotals? Current { get; init; }
 
     /// <summary>
-    /// The subjects whose effects differ in their functions, arguments, order or times, the most recent first. Events
-    /// without a subject appear as <c>(event ID)</c>, or together with schedules as <c>(no subject)</c>.
+    /// What the draft would do from the present on, if nothing else happens. A failure there only warns. A subject that
+    /// goes on for more than 400 days, or for too many steps, is inconclusive.
+    /// </summary>
+    public BacktestTotals DraftAhead { get; init; } = new();
+
+    /// <summary>The same for the current version; <see langword="null"/> if the deployment is new.</summary>
+    public BacktestTotals? CurrentAhead { get; init; }
+
+    /// <summary>
+    /// The subjects whose effects differ in their functions, arguments, order or times, also ahead, the most recent
+    /// first. Events without a subject appear as <c>(event ID)</c>, or together with schedules as <c>(no subject)</c>.
     /// </summary>
     public ImmutableArray<string> ChangedSubjects { get; init; } = [];
 
-    /// <summary>Whether a read-only host function was called, because a request had no recorded answer.</summary>
+    /// <summary>Whether a past request had no recorded answer, so that a read-only host function was called.</summary>
     public bool SawTodaysData { get; init; }
 
     /// <summary>
@@ -54,6 +69,10 @@ public sealed record Backtest
     [JsonInclude]
     internal ImmutableArray<BacktestFailure> Failures { get; init; } = [];
 
+    /// <summary>The most frequent ones, from which <see cref="Summary"/> is made.</summary>
+    [JsonInclude]
+    internal ImmutableArray<BacktestDifference> Differences { get; init; } = [];
+
     /// <summary>Those of the first subjects that have changed, failed or are inconclusive.</summary>
     [JsonInclude]
     internal ImmutableArray<BacktestTimelines> Timelines { get; init; } = [];
@@ -64,16 +83,18 @@ public sealed record Backtest
         + (Subjects < TotalSubjects ? Invariant($"{Subjects:N0} out of ") : "")
         + Invariant($"{TotalSubjects:N0} {(TotalSubjects == 1 ? "subject" : "subjects")}");
 
-    /// <summary>Returns the rows of a table that compares the versions.</summary>
-    internal IEnumerable<(string Name, long? Current, long Draft)> Compare()
+    /// <summary>Returns the rows of a table that compares the versions. It has none if nothing lies ahead.</summary>
+    internal IEnumerable<(string Name, long? Current, long Draft)> Compare(bool isAhead = false)
     {
-        foreach (string name in Draft.Effects.Keys.Union(Current?.Effects.Keys ?? []).Order(StringComparer.Ordinal))
-            yield return (name, Current?.Effects.GetValueOrDefault(name), Draft.Effects.GetValueOrDefault(name));
-        yield return ("runs", Current?.Runs, Draft.Runs);
-        if (Draft.Failed > 0 || Current?.Failed > 0)
-            yield return ("failed runs", Current?.Failed, Draft.Failed);
-        if (Draft.Inconclusive > 0 || Current?.Inconclusive > 0)
-            yield return ("inconclusive subjects", Current?.Inconclusive, Draft.Inconclusive);
+        (BacktestTotals? was, BacktestTotals now) = isAhead ? (CurrentAhead, DraftAhead) : (Current, Draft);
+        foreach (string name in now.Effects.Keys.Union(was?.Effects.Keys ?? []).Order(StringComparer.Ordinal))
+            yield return (name, was?.Effects.GetValueOrDefault(name), now.Effects.GetValueOrDefault(name));
+        if (!isAhead || now.Runs > 0 || was?.Runs > 0)
+            yield return ("runs", was?.Runs, now.Runs);
+        if (now.Failed > 0 || was?.Failed > 0)
+            yield return ("failed runs", was?.Failed, now.Failed);
+        if (now.Inconclusive > 0 || was?.Inconclusive > 0)
+            yield return ("inconclusive subjects", was?.Inconclusive, now.Inconclusive);
     }
 
     /// <summary>Returns what limits the meaning of the counts.</summary>
@@ -87,7 +108,7 @@ public sealed record Backtest
             yield return "only a sample of the asks was tried, so more requests may be affected";
         if (SawTodaysData)
             yield return "read-only functions were called, so the runs saw today's data and not that of their time";
-        if (Draft.Inconclusive > 0 || Current?.Inconclusive > 0)
+        if (new[] { Draft, Current, DraftAhead, CurrentAhead }.Any(totals => totals?.Inconclusive > 0))
             yield return "an inconclusive subject is counted only up to an unknown answer, or a limit of the backtest";
     }
 }

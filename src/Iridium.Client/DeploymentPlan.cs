@@ -216,12 +216,21 @@ public sealed record DeploymentPlan
         if (Backtest is not { TotalSubjects: > 0 } backtest)
             yield break;
         yield return $"Backtest of {backtest.Coverage}";
-        var rows = backtest.Compare().ToArray();
-        int width = rows.Max(row => row.Name.Length);
-        foreach ((string name, long? current, long draft) in rows)
+        foreach (string row in TableLines(backtest.Compare(), "  "))
+            yield return row;
+        if (backtest.Compare(isAhead: true).Any())
+            yield return string.Join(
+                '\n',
+                ["  if nothing else happens:", .. TableLines(backtest.Compare(isAhead: true), "    ")]
+            );
+        yield return Line("summary", $"{backtest.Summary}");
+        foreach (
+            BacktestDifference difference in backtest.Differences.Where(one => !one.Examples.IsEmpty).Take(MaxShown)
+        )
         {
-            string before = current is null || current == draft ? "" : Invariant($"{current:N0} -> ");
-            yield return Invariant($"  {name.PadRight(width)}  {before}{draft:N0}");
+            string label = difference.Kind == DifferenceKind.Answer ? "answers" : "values";
+            string name = $"{difference.Function} {difference.Parameter}".TrimEnd();
+            yield return Line(label, $"{name}\n{string.Join('\n', difference.Examples)}");
         }
         if (backtest is { Current: not null, ChangedSubjects: [_, ..] changed })
         {
@@ -240,6 +249,19 @@ public sealed record DeploymentPlan
         }
         foreach (string caveat in backtest.ListCaveats())
             yield return Line("note", $"{caveat}");
+    }
+
+    private static IEnumerable<string> TableLines(
+        IEnumerable<(string Name, long? Current, long Draft)> rows,
+        string indent
+    )
+    {
+        int width = rows.Max(row => row.Name.Length);
+        foreach ((string name, long? current, long draft) in rows)
+        {
+            string before = current is null || current == draft ? "" : Invariant($"{current:N0} -> ");
+            yield return Invariant($"{indent}{name.PadRight(width)}  {before}{draft:N0}");
+        }
     }
 
     private static string Line(string label, FormattableString text) =>

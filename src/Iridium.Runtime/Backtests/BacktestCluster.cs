@@ -42,6 +42,12 @@ internal sealed class BacktestCluster(
 
     private const int MaxText = 300;
 
+    /// <summary>How far a look ahead goes: a daily wait reaches its end, and each event's run can finish.</summary>
+    private const int WakeUpsAhead = 500,
+        AheadPerEvent = 5;
+
+    private const string GoesOn = "It goes on, but the trial ends here.";
+
     private readonly string _deployment = version.Template.Deployment;
     private readonly long _startFuel = copies.Fuel;
     private readonly Dictionary<string, BacktestCopy> _copies = [];
@@ -56,6 +62,7 @@ internal sealed class BacktestCluster(
     ).ToLookup(one => one.past.Cause);
 
     private long _turnsLeft = BaseTurns + TurnsPerEvent * histories.Sum(subject => (long)subject.Events.Length);
+    private int _steps;
     private long _bytes;
     private long _listedBytes;
 
@@ -89,6 +96,9 @@ internal sealed class BacktestCluster(
     /// <summary>Whether the subjects needed too much fuel or memory. What they had done by then still counts.</summary>
     public bool IsOverBudget { get; private set; }
 
+    /// <summary>Whether the clock has passed the present.</summary>
+    public bool IsAhead { get; private set; }
+
     public void Run()
     {
         copies.Limit(Math.Min(settings.Limits.CallFuel, long.MaxValue / 2) + SpareFuel, () =>
@@ -107,22 +117,40 @@ internal sealed class BacktestCluster(
             Advance(settings.End - Now);
             foreach (BacktestCopy copy in _copies.Values)
                 copy.StopIfUnanswered();
+            // With reads to make, the group runs again anyway.
+            if (!settings.IsSingleEvent && Reads.Count == 0)
+                LookAhead();
         }
         catch (OverBudgetException) when (settings.IsSingleEvent)
         {
-            Subjects[0]
-                .Steps.Add(new BacktestStep(Now, BacktestStepKind.Omitted, "It goes on, but the trial ends here."));
+            Subjects[0].Steps.Add(new BacktestStep(Now, BacktestStepKind.Omitted, GoesOn));
         }
         catch (OverBudgetException)
         {
             const string Reason =
                 "The script computes, wakes up or stores too much for a backtest to follow it further.";
-            IsOverBudget = true;
-            foreach (SubjectTrace subject in Subjects.Where(one => one.StoppedAt is null))
-            {
-                subject.Steps.Add(new BacktestStep(Now, BacktestStepKind.Inconclusive, Reason));
-                subject.StoppedAt = Now;
-            }
+            IsOverBudget = !IsAhead;
+            Cut(Now, BacktestStepKind.Inconclusive, Reason);
+        }
+    }
+
+    /// <summary>Lets the clock run on. It stops between two instants, so that all before the next is known.</summary>
+    private void LookAhead()
+    {
+        IsAhead = true;
+        int extra = AheadPerEvent * histories.Sum(subject => subject.Events.Length);
+        (int lastStep, int wakeUps) = (_steps + SubjectTrace.MaxShown + extra, WakeUpsAhead + extra);
+        RunUntil(() => wakeUps-- < 0 || _steps >= lastStep, settings.Ahead);
+        if (NextWakeUp is { } next)
+            Cut(next.AddTicks(-1), BacktestStepKind.Omitted, GoesOn);
+    }
+
+    private void Cut(DateTimeOffset knownUntil, BacktestStepKind kind, string reason)
+    {
+        foreach (SubjectTrace subject in Subjects.Where(one => one.StoppedAt is null))
+        {
+            subject.Steps.Add(new BacktestStep(Now, kind, reason, IsAhead));
+            (subject.StoppedAt, subject.IsCut) = (knownUntil, true);
         }
     }
 
@@ -137,12 +165,13 @@ internal sealed class BacktestCluster(
     public void Route(StoredEvent published, SubjectTrace publisher)
     {
         EventRoute[] routes = RoutesOf(published);
-        bool staysWithPublisher =
-            settings.IsSingleEvent || (published.Subject is "" && routes.All(route => route.IsPlain));
         string name = published.Subject is "" ? SubjectHistory.NoSubject : published.Subject;
+        // What lies ahead must not link subjects, because a link can make the failures of their past doubtful.
+        bool isUnlinked = published.Subject is "" || (IsAhead && !_subjects.ContainsKey(name));
+        bool staysWithPublisher = settings.IsSingleEvent || (isUnlinked && routes.All(route => route.IsPlain));
         if ((staysWithPublisher ? publisher : _subjects.GetValueOrDefault(name)) is { } subject)
             Feed(subject, published);
-        else if (routes.Length > 0)
+        else if (routes.Length > 0 && !IsAhead)
             Reached.Add(name);
     }
 
@@ -161,7 +190,8 @@ internal sealed class BacktestCluster(
             && subject.Steps.Count >= SubjectTrace.MaxShown - 1
         )
             throw new OverBudgetException();
-        subject.Steps.Add(new BacktestStep(Now, kind, Excerpt.Of(text, MaxText)));
+        subject.Steps.Add(new BacktestStep(Now, kind, Excerpt.Of(text, MaxText), IsAhead));
+        _steps++;
         Hold(100 + sizeof(char) * subject.Steps[^1].Text.Length);
     }
 

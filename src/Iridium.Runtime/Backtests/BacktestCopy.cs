@@ -130,7 +130,7 @@ internal sealed class BacktestCopy(BacktestCluster cluster, SubjectTrace subject
         _events.Remove(call?.IdempotencyKey ?? "", out var published);
         cluster.Hold(-published.Bytes);
         if (!IsHalted && _program.Context.IsAsk && published.Type is { } type && result.Failure == 0)
-            result = NoteAnswer(type, result);
+            result = NoteAnswer(type, published.Trigger, result);
         if (IsHalted || result.Failure == 0 || result.Type == CallResult.Cancelled || call?.CallMode == CallMode.Call)
             return;
         if (call is null)
@@ -166,14 +166,9 @@ internal sealed class BacktestCopy(BacktestCluster cluster, SubjectTrace subject
             recorded = Fit(recorded, request);
         string text = summary.ToText(_program.Current);
         if (isReadOnly || request.IsLookup)
-        {
             cluster.Note(subject, BacktestStepKind.Read, isReadOnly && recorded is null ? $"today's {text}" : text);
-        }
         else
-        {
-            cluster.Note(subject, BacktestStepKind.Effect, text);
-            subject.Effects.Add(new TracedEffect(cluster.Now, summary.Key, summary.Function, subject.Steps.Count - 1));
-        }
+            NoteEffect(text, summary.Key, summary.Function, summary.ListArguments(_program.Current, blocking));
         cluster.LacksInput |= request.Program.Split('/')[0] == _program.Context.Template.Deployment;
         if (request.IsMessage)
             return;
@@ -193,7 +188,7 @@ internal sealed class BacktestCopy(BacktestCluster cluster, SubjectTrace subject
 
     /// <summary>Notes a hook's answer as its effect. The node checks it as it does a request's arguments.</summary>
     /// <returns>The result, or the failure that the node has found.</returns>
-    private CallResult NoteAnswer(string type, CallResult result)
+    private CallResult NoteAnswer(string type, string ask, CallResult result)
     {
         string text = _program.Current.Describe(result);
         if (text == "None")
@@ -203,9 +198,21 @@ internal sealed class BacktestCopy(BacktestCluster cluster, SubjectTrace subject
         if (subject.Today.TryGetValue(key, out HostResultData? rejection))
             return CallResult.Raised(rejection.Type, rejection.Message);
         cluster.AddListed(new WantedRead(subject.History.Name, Name, key, new(type, value)) { IsAnswer = true });
-        cluster.Note(subject, BacktestStepKind.Effect, $"answers {text}");
-        subject.Effects.Add(new TracedEffect(cluster.Now, key, type, subject.Steps.Count - 1));
+        NoteEffect($"answers {text}", key, type, new() { [""] = (XxHash3.HashToUInt64(value), text) }, ask);
         return result;
+    }
+
+    private void NoteEffect(
+        string text,
+        Guid key,
+        string function,
+        Dictionary<string, (ulong Hash, string Text)> arguments,
+        string? ask = null
+    )
+    {
+        cluster.Note(subject, BacktestStepKind.Effect, text);
+        subject.Effects.Add(new(cluster.Now, cluster.IsAhead, key, function, subject.Steps.Count - 1, arguments, ask));
+        cluster.Hold(arguments.Sum(one => 100 + sizeof(char) * (one.Key.Length + one.Value.Text.Length)));
     }
 
     private void List(OutsideRequest request, RequestSummary summary)
@@ -278,7 +285,7 @@ internal sealed class BacktestCopy(BacktestCluster cluster, SubjectTrace subject
     {
         if (subject.Today.TryGetValue(key, out HostResultData? result))
         {
-            (subject.SawToday, cluster.SawToday) = (true, true);
+            (subject.SawToday, cluster.SawToday) = (subject.SawToday || !cluster.IsAhead, true);
             _replies.Enqueue(() => Complete(request, result));
             return;
         }
@@ -299,7 +306,7 @@ internal sealed class BacktestCopy(BacktestCluster cluster, SubjectTrace subject
             cluster.SetAlarm(recorded.Delay, () => Repeat(request, recorded with { Delay = TimeSpan.Zero }));
             return;
         }
-        if (recorded.IsOutage)
+        if (recorded.IsOutage && !cluster.IsAhead)
             subject.Outages.TryAdd(recorded.Call, (Name, cluster.Now));
         if (recorded.Result is { } result)
             Complete(request, result);
@@ -339,7 +346,8 @@ internal sealed class BacktestCopy(BacktestCluster cluster, SubjectTrace subject
     {
         var cause = new Failed(result.FailureKind, result.Message, result.Type, result.Traceback);
         Excuse? excuse =
-            result.Type == EventGate.Mismatch ? Excuse.OutdatedEvent
+            cluster.IsAhead ? Excuse.Ahead
+            : result.Type == EventGate.Mismatch ? Excuse.OutdatedEvent
             : cluster.SawToday ? Excuse.TodaysData
             : !IsPlain && (subject.History.IsIncomplete || cluster.LacksInput) ? Excuse.IncompleteHistory
             : null;
@@ -353,7 +361,7 @@ internal sealed class BacktestCopy(BacktestCluster cluster, SubjectTrace subject
         cluster.Note(subject, BacktestStepKind.Failure, $"{location}  {error}".TrimStart());
         if (result.FailureKind == FailureKind.Limit && !cluster.HasSpareFuel)
             cluster.Stop(subject, "That run has used up the subject's share of the backtest.");
-        if (excuse != Excuse.OutdatedEvent)
+        if (result.Type != EventGate.Mismatch)
             return;
         // Later runs would lack the state and the events that this one has really left behind.
         cluster.LacksInput = true;

@@ -5,7 +5,7 @@ using Iridium.Runtime.Execution;
 namespace Iridium.Runtime.Backtests;
 
 /// <param name="ReadOnly">The qualified names of the host functions that only read.</param>
-/// <param name="End">Where the virtual clock stops.</param>
+/// <param name="End">The present, after which the virtual clock runs on for <see cref="Ahead"/>.</param>
 internal sealed record BacktestSettings(
     string Tenant,
     RecordedLimits Limits,
@@ -14,6 +14,11 @@ internal sealed record BacktestSettings(
     DateTimeOffset End
 )
 {
+    /// <summary>Long enough for a yearly renewal to come round.</summary>
+    public static readonly TimeSpan Future = TimeSpan.FromDays(400);
+
+    public TimeSpan Ahead { get; init; }
+
     /// <summary>
     /// Whether it follows one event into the future. All that the event leads to is then on one timeline, which ends
     /// when it is full.
@@ -111,12 +116,18 @@ internal sealed record SubjectOutcome(
     VersionOutcome Draft,
     VersionOutcome? Current,
     bool IsChanged,
-    ImmutableArray<DraftFailure> Failures
+    ImmutableArray<DraftFailure> Failures,
+    VersionOutcome DraftAhead,
+    VersionOutcome? CurrentAhead,
+    ImmutableArray<BacktestDifference> Differences
 )
 {
     public long Bytes =>
         Draft.Bytes
         + (Current?.Bytes ?? 0)
+        + DraftAhead.Bytes
+        + (CurrentAhead?.Bytes ?? 0)
+        + Differences.Sum(one => 100 + 2L * one.Examples.Append(one.Function + one.Parameter).Sum(text => text.Length))
         + Failures.Sum(one =>
             one.Bytes + 100 + 2L * (one.Type.Length + one.Location.Length + one.Error.Length + one.Program.Length)
         );
@@ -164,6 +175,7 @@ internal enum Excuse
     IncompleteHistory,
     OutdatedEvent,
     PastOutage,
+    Ahead,
 }
 
 /// <summary>One group or one history has used up its share of a backtest.</summary>

@@ -14,6 +14,8 @@ namespace Iridium.Runtime.Backtests;
 /// <summary>What a request asks for, however the script has written it.</summary>
 internal sealed class RequestSummary
 {
+    private const int MaxListed = 20;
+
     private readonly OutsideRequest _request;
     private readonly ServedFunction? _served;
 
@@ -58,16 +60,36 @@ internal sealed class RequestSummary
             }
         );
 
+    /// <summary>The headers of an HTTP request can have a key, so only its URL and its body are shown.</summary>
+    private IEnumerable<(string Name, Value Value)> Shown =>
+        _request.Function == HttpLibrary.SendFunction
+            ? [("url", ArgumentAt(1)), ("body", ArgumentAt(3))]
+            : _arguments?.Select(one => (one.Key, one.Value)) ?? [];
+
     /// <summary>Formats it as a call. The program must still be making it.</summary>
-    public string ToText(RuntimeMachine program)
+    public string ToText(RuntimeMachine program) =>
+        _arguments is null
+            ? _request.ToText(program)
+            : $"{Function}({program.Preview.Arguments(Shown.Select(one => one.Value).Where(value => value.IsBound))})";
+
+    /// <summary>Returns a hash and a preview of the first arguments. The fields of a record count singly.</summary>
+    public Dictionary<string, (ulong Hash, string Text)> ListArguments(RuntimeMachine program, HostCallRequest? request)
     {
-        if (_arguments is null)
-            return _request.ToText(program);
-        // The headers of an HTTP request can have a key, so only its URL and its body are shown.
-        IEnumerable<Value> shown =
-            _request.Function == HttpLibrary.SendFunction ? [ArgumentAt(1), ArgumentAt(3)] : _arguments.Values;
-        return $"{Function}({program.Preview.Arguments(shown.Where(value => value.IsBound))})";
+        IEnumerable<(string Name, Value Value)> given = request is HostCallRequest.Publish publish
+            ? [("type", publish.Type), ("subject", publish.Subject ?? ""), ("data", CallPreview.Read(publish.Data))]
+            : Shown;
+        Dictionary<string, (ulong, string)> listed = [];
+        foreach (
+            (string name, Value value) in given.SelectMany(FieldsOf).Where(one => one.Value.IsBound).Take(MaxListed)
+        )
+            listed[name] = (XxHash3.HashToUInt64(DataWriter.TryToBytes(value)), program.Preview.Arguments([value]));
+        return listed;
     }
+
+    private static IEnumerable<(string Name, Value Value)> FieldsOf((string Name, Value Value) argument) =>
+        argument.Value.Ref is DictObject dict
+            ? dict.Indexes.Select(at => (Excerpt.Of($"{argument.Name}.{dict.KeyAt(at).String}"), dict.ItemAt(at)))
+            : [(Excerpt.Of(argument.Name), argument.Value)];
 
     private Value ArgumentAt(int index) => _arguments?.Values.ElementAtOrDefault(index) ?? default;
 

@@ -5,10 +5,23 @@ using Iridium.Runtime.Protocol;
 namespace Iridium.Runtime.Backtests;
 
 /// <param name="Step">Its index in the timeline.</param>
-internal sealed record TracedEffect(DateTimeOffset At, Guid Request, string Function, int Step);
+/// <param name="Arguments">A hash and a preview of each, by name. An answer is one without a name.</param>
+/// <param name="Ask">Identifies the ask that it answers; null for a request.</param>
+internal sealed record TracedEffect(
+    DateTimeOffset At,
+    bool IsAhead,
+    Guid Request,
+    string Function,
+    int Step,
+    Dictionary<string, (ulong Hash, string Text)> Arguments,
+    string? Ask
+);
 
 /// <param name="Trigger">Identifies its event in both versions; empty for a timer or a background task.</param>
-internal sealed record TracedFailure(DateTimeOffset At, string Trigger, Failed Cause, DraftFailure Description);
+internal sealed record TracedFailure(DateTimeOffset At, string Trigger, Failed Cause, DraftFailure Description)
+{
+    public bool IsAhead => Description.Excuse == Excuse.Ahead;
+}
 
 /// <summary>What one version does for one subject, and the recorded answers that it has left.</summary>
 internal sealed class SubjectTrace(SubjectHistory history)
@@ -43,6 +56,9 @@ internal sealed class SubjectTrace(SubjectHistory history)
     /// <summary>When it became inconclusive; otherwise null.</summary>
     public DateTimeOffset? StoppedAt { get; set; }
 
+    /// <summary>Whether a limit has stopped it, so that the other version may have had more time.</summary>
+    public bool IsCut { get; set; }
+
     /// <summary>The history, with its answers in the order in which this version has asked for them.</summary>
     public SubjectHistory Reordered => history with { Answers = [.. _taken, .. _left.Values.SelectMany(left => left)] };
 
@@ -60,25 +76,34 @@ internal sealed class SubjectTrace(SubjectHistory history)
         return _taken[^1];
     }
 
-    /// <summary>Returns whether it has an effect that the other version is known not to have in its place.</summary>
-    public bool DepartsFrom(SubjectTrace? other)
+    /// <summary>Returns whether it was not cut before a time. The versions are compared as far as both reach.</summary>
+    public bool Reaches(DateTimeOffset time) => !(IsCut && time > StoppedAt);
+
+    public void Mark(List<TracedEffect> different, SubjectTrace? other)
     {
-        int equal = Effects
-            .Zip(other?.Effects ?? [])
-            .TakeWhile(pair => (pair.First.At, pair.First.Request) == (pair.Second.At, pair.Second.Request))
-            .Count();
-        return equal < Effects.Count && (equal < other?.Effects.Count || !(Effects[equal].At >= other?.StoppedAt));
+        foreach (TracedEffect effect in different.Where(effect => other is not null && !(effect.At > other.StoppedAt)))
+            Steps[effect.Step] = Steps[effect.Step] with { Differs = true };
     }
 
-    public VersionOutcome ToOutcome(SubjectTrace? other, bool hasSteps) =>
-        new(
-            Steps.Count(step => step.Kind == BacktestStepKind.Run),
-            Failures.Count,
-            StoppedAt is not null,
+    /// <summary>Counts either the past or what lies ahead. Only the past's outcome has the timeline.</summary>
+    public VersionOutcome ToOutcome(SubjectTrace? other, bool isAhead, bool hasSteps = false)
+    {
+        // An hourly and a daily schedule would have equal counts if each were counted up to its own limit.
+        bool IsCounted(BacktestStep step) => step.IsAhead == isAhead && !(isAhead && other?.Reaches(step.At) == false);
+        return new(
+            Steps.Count(step => step.Kind == BacktestStepKind.Run && IsCounted(step)),
+            Failures.Count(failure => failure.IsAhead == isAhead),
+            StoppedAt is not null && Steps[^1].IsAhead == isAhead,
             SawToday,
-            [.. Effects.CountBy(effect => effect.Function).Select(count => (count.Key, count.Value))],
-            hasSteps ? Excerpt(MarkDifferences(other), other?.MarkDifferences(this) ?? []) : []
+            [
+                .. Effects
+                    .Where(effect => IsCounted(Steps[effect.Step]))
+                    .CountBy(effect => effect.Function)
+                    .Select(count => (count.Key, count.Value)),
+            ],
+            hasSteps ? Excerpt(Steps, other?.Steps ?? []) : []
         );
+    }
 
     /// <summary>Cuts a long timeline to the part around the first remarkable step of either version.</summary>
     private static ImmutableArray<BacktestStep> Excerpt(List<BacktestStep> steps, List<BacktestStep> others)
@@ -93,21 +118,6 @@ internal sealed class SubjectTrace(SubjectHistory history)
         return [.. Omit(0, start), .. steps.Slice(start, MaxShown), .. Omit(start + MaxShown, steps.Count)];
 
         BacktestStep[] Omit(int from, int to) =>
-            from == to ? [] : [new(steps[from].At, BacktestStepKind.Omitted, $"{to - from} more")];
-    }
-
-    private List<BacktestStep> MarkDifferences(SubjectTrace? other)
-    {
-        List<BacktestStep> steps = [.. Steps];
-        if (other is null)
-            return steps;
-        var unmatched = other.Effects.CountBy(effect => (effect.At, effect.Request)).ToDictionary();
-        foreach (TracedEffect effect in Effects.Where(effect => !(effect.At > other.StoppedAt)))
-        {
-            int count = unmatched.GetValueOrDefault((effect.At, effect.Request));
-            unmatched[(effect.At, effect.Request)] = count - 1;
-            steps[effect.Step] = steps[effect.Step] with { Differs = count <= 0 };
-        }
-        return steps;
+            from == to ? [] : [new(steps[from].At, BacktestStepKind.Omitted, $"{to - from} more", steps[from].IsAhead)];
     }
 }

@@ -52,18 +52,25 @@ internal sealed class VersionComparison(
         foreach ((int index, SubjectTrace now) in after.Subjects.Index())
         {
             SubjectTrace? was = before?.Subjects[index];
-            bool isChanged =
-                after.IsOverBudget != (before?.IsOverBudget ?? false)
-                || now.DepartsFrom(was)
-                || was?.DepartsFrom(now) == true;
-            bool isRemarkable = isChanged || now.Failures.Count > 0 || (now.StoppedAt ?? was?.StoppedAt) is not null;
+            List<BacktestDifference> differences = new EffectComparison(was, now).Run();
+            bool isChanged = after.IsOverBudget != (before?.IsOverBudget ?? false) || differences.Count > 0;
+            // Each schedule is cut at some point ahead, so that is remarkable only if the current version is not.
+            bool isRemarkable =
+                isChanged
+                || now.Failures.Count > 0
+                || (now.StoppedAt is not null && was?.StoppedAt is null)
+                || now.StoppedAt <= settings.End
+                || was?.StoppedAt <= settings.End;
             timelines += isRemarkable ? 1 : 0;
             bool hasSteps = settings.IsSingleEvent || (isRemarkable && timelines <= MaxTimelines);
             yield return new(
-                now.ToOutcome(was, hasSteps),
-                was?.ToOutcome(now, hasSteps),
+                now.ToOutcome(was, isAhead: false, hasSteps),
+                was?.ToOutcome(now, isAhead: false, hasSteps),
                 isChanged,
-                [.. Group(Judge(was, now))]
+                [.. Group(Judge(was, now))],
+                now.ToOutcome(was, isAhead: true),
+                was?.ToOutcome(now, isAhead: true),
+                [.. BacktestDifference.Merge(differences)]
             );
         }
     }
@@ -71,7 +78,9 @@ internal sealed class VersionComparison(
     /// <summary>Handlers can be renamed and split, so failures are matched by their events.</summary>
     private static IEnumerable<DraftFailure> Judge(SubjectTrace? was, SubjectTrace now)
     {
+        // What may never happen to the current version does not excuse what would have happened to the draft.
         var known = (was?.Failures ?? [])
+            .Where(one => !one.IsAhead)
             .GroupBy(one => one.Trigger)
             .ToDictionary(same => same.Key, same => same.ToList());
         // A request that differs from the real one is listed as successful, although the outage would have hit it too.
@@ -87,7 +96,8 @@ internal sealed class VersionComparison(
             if (match >= 0 && failure.Trigger.Length > 0)
                 candidates.RemoveAt(match);
             Excuse? excuse =
-                was is null ? Excuse.FirstVersion
+                failure.IsAhead ? Excuse.Ahead
+                : was is null ? Excuse.FirstVersion
                 : match >= 0 ? Excuse.FailsAlready
                 : failure.At > was.StoppedAt ? Excuse.CurrentUnknown
                 : failure.At > now.StoppedAt && !failure.Description.IsPlain ? Excuse.IncompleteHistory

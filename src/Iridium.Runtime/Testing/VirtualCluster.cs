@@ -108,7 +108,7 @@ internal class VirtualCluster(
 
     private DateTimeOffset? NextAlarm => _alarms.TryPeek(out _, out DateTimeOffset due) ? due : null;
 
-    private DateTimeOffset? NextWakeUp => NextTimer is { } timer && !(NextAlarm < timer) ? timer : NextAlarm;
+    protected DateTimeOffset? NextWakeUp => NextTimer is { } timer && !(NextAlarm < timer) ? timer : NextAlarm;
 
     private DateTimeOffset? NextTimer
     {

@@ -8,15 +8,17 @@ namespace Iridium.Actors.Tests.Backtests;
 public sealed class BacktestBudgetTests
 {
     [Theory]
-    [InlineData(24, long.MaxValue, false, 52)]
-    [InlineData(25, long.MaxValue, false, 10)]
-    [InlineData(0, 1, false, 10)]
-    [InlineData(25, 1, true, 52)]
+    [InlineData(8, long.MaxValue, false, 52, 52)]
+    [InlineData(24, long.MaxValue, false, 52, 10)]
+    [InlineData(25, long.MaxValue, false, 10, 10)]
+    [InlineData(0, 1, false, 10, 10)]
+    [InlineData(25, 1, true, 52, 52)]
     public async Task A_backtest_ends_with_its_budget_and_says_what_it_has_covered(
         int seconds,
         long fuel,
         bool isExhaustive,
-        long covered
+        long covered,
+        long lookedAhead
     )
     {
         var time = new FakeTimeProvider();
@@ -25,7 +27,7 @@ public sealed class BacktestBudgetTests
             await node.Client.PublishAsync(new IridiumEvent("issued", 1) { Subject = $"{subject}" });
         ProgramHandle rules = await node.DeployAsync(
             "rules",
-            "from iridium import on\n@on('issued')\ndef see(event): pass\ndef start(): pass"
+            "import time\nfrom iridium import on\n@on('issued')\ndef see(event): time.sleep(86400)\ndef start(): pass"
         );
         await rules.Call("start");
         ProgramStore store = node.Services.Session.Store!;
@@ -60,6 +62,7 @@ public sealed class BacktestBudgetTests
         Backtest backtest = await backtester.RunAsync(log, node.Services.Clock.Now);
 
         Assert.Equal((covered, covered, 52L), (backtest.Subjects, backtest.Draft.Runs, backtest.TotalSubjects));
+        Assert.Equal(covered - lookedAhead, backtest.DraftAhead.Inconclusive);
         Assert.Equal(2, batches.CurrentCount);
     }
 }

@@ -51,7 +51,9 @@ public sealed class BacktestPropertyTests
         Assert.Equal(0, unchanged.NewlyFailingRuns);
         IEnumerable<(DateTimeOffset, string)> effects =
             from step in listed.Timelines.SelectMany(subject => subject.Current)
-            where step.Kind == BacktestStepKind.Effect && step.Text.StartsWith("books.", StringComparison.Ordinal)
+            where
+                step is { Kind: BacktestStepKind.Effect, IsAhead: false }
+                && step.Text.StartsWith("books.", StringComparison.Ordinal)
             select (step.At, step.Text);
         Assert.Contains(app.Effects, effect => effect.Text == "books.charge('fees')");
         Assert.Equal(app.Effects.Order(), effects.Order());

@@ -47,11 +47,14 @@ public sealed class BacktestTests : IAsyncLifetime
             Backtest of 6 events of 4 subjects
               books.mail  2 -> 1
               runs        6
-              differs   late, never
+              if nothing else happens:
+                books.mail  1
+              summary   1 call of books.mail would not have been made. 1 call of books.mail would have been made 2 days later. If nothing else happens, 1 call of books.mail would be made 2 days later.
+              differs   recent, late, never
             """,
             plan.ToText()
         );
-        BacktestTimelines late = plan.Backtest!.Timelines[0];
+        BacktestTimelines late = plan.Backtest!.Timelines[1];
         Assert.Equal("books.mail('late', 'pay 50')", Assert.Single(late.Current, step => step.Differs).Text);
         Assert.Equal(["issued: remind()", "paid: settle()"], late.Draft.Select(step => step.Text));
     }

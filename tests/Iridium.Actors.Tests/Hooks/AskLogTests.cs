@@ -146,6 +146,23 @@ public sealed class AskLogTests : HookTest
     }
 
     [Fact]
+    public async Task A_plan_counts_the_answers_that_differ_and_shows_the_old_and_the_new()
+    {
+        await DeployAsync(Notice);
+        foreach ((int hours, string customer) in new[] { (1, "ada"), (2, "bob"), (9, "bob") })
+            await AskAsync(hours, customer);
+        await RunsAsync(3);
+
+        DeploymentPlan plan = await Client
+            .GetDeploymentHandle("rule")
+            .PlanAsync(SourceOf(Notice.Replace("setting(2", "setting(3").Replace("HOURS", "NOTICE")));
+
+        Assert.Equal("It would have answered 2 of 3 differently for hook.booking.check.", plan.Backtest!.Summary);
+        Assert.Matches("bob: None -> .*Book 3 hours", plan.ToText());
+        Assert.Matches("ada: .*Book 2 hours.* -> .*Book 3 hours", plan.ToText());
+    }
+
+    [Fact]
     public async Task The_backtest_gives_a_draft_the_recorded_reads()
     {
         const string Guests = "if not is_member(request.customer): return Refusal(reason='Members only.')";

@@ -15,6 +15,11 @@ public sealed class BacktestCommandTests(Daemon node) : IClassFixture<Daemon>
         "print(event.data); publish('seen', event.data); send(instance(event.data).tell); raise KeyError(event.data)"
     );
 
+    private static readonly string Late = Quiet.Replace(
+        "pass",
+        "import time; time.sleep(86400); send(instance(event.data).tell); publish('seen', {event.data: 1})"
+    );
+
     [Fact]
     public async Task A_backtest_stops_a_deploy_and_shows_its_data_only_to_the_role_read()
     {
@@ -42,6 +47,14 @@ public sealed class BacktestCommandTests(Daemon node) : IClassFixture<Daemon>
             ),
         ];
 
+        await RunAsync("deploy", node.Folder.File("rules.py", Late), "--no-plan");
+        var later = new { source = Late.Replace(": 1}", ": 2}") };
+        string shownAhead = await SendAsync(admin, HttpMethod.Post, "/plan", later, HttpStatusCode.OK);
+        string hiddenAhead = await SendAsync(deployer, HttpMethod.Post, "/plan", later, HttpStatusCode.OK);
+
+        Assert.Contains("would have another data.private-data.", shownAhead);
+        Assert.Contains("1 call of publish would have another argument.", hiddenAhead);
+        Assert.DoesNotContain("private-", hiddenAhead);
         Assert.Equal(ExitCode.Stopped, stopped.Code);
         Assert.Matches("(?s)Backtest of 1 event of 1 subject.*publish +0 -> 1.*rules.py:4  KeyError", stopped.Output);
         JsonNode backtest = JsonNode.Parse(planned)!["plan"]!["backtest"]!;
@@ -52,6 +65,8 @@ public sealed class BacktestCommandTests(Daemon node) : IClassFixture<Daemon>
             """{"runs":1,"failed":1,"inconclusive":0,"effects":{"private-data.tell":1,"publish":1}}""",
             backtest["draft"]!.ToJsonString()
         );
+        Assert.Contains("1 new call of publish would have been made.", (string)backtest["summary"]!);
+        Assert.Contains((string)backtest["summary"]!, stopped.Output);
         Assert.All(hidden, text => Assert.DoesNotContain("private-", text));
         Assert.All(hidden, text => Assert.Contains("rules.py:4", text));
     }

@@ -566,6 +566,28 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
     }
 
     [Fact]
+    public async Task A_plan_says_what_differs_if_nothing_else_happens()
+    {
+        const string Source = """
+            from iridium import on, publish, send
+            @on("invoice.created")
+            def plan(event): send(remind, after=86400)
+            def remind(): publish("reminded", 1)
+            """;
+        IridiumClient client = host.Application.Acme.ForTenant("ahead");
+        using HttpClient http = await host.LogInAsync("ahead");
+        await client.DeployAsync("later", new ProgramSource(Source, "later.py"));
+        await PublishAsync(client, "invoice.created", 1);
+        await UntilAsync(client, RunStatus.Succeeded, 1);
+
+        string plan = await PostAsync(http, "plan?name=later&version=1", ("source", Source.Replace("86400", "3600")));
+
+        Assert.Contains("If nothing else happens, 1 call of publish would be made 23 hours earlier.", plan);
+        Assert.Matches(@"If nothing else happens\W+publish\W+1\W+1", plan);
+        Assert.Contains("after 1 hour, if nothing else happens", plan);
+    }
+
+    [Fact]
     public async Task Saving_one_setting_keeps_a_list_that_its_field_cannot_express()
     {
         const string Source = """

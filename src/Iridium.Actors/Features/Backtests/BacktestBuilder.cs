@@ -19,8 +19,9 @@ internal sealed class BacktestBuilder(bool hasCurrent)
     private readonly HashSet<string> _changedTimelines = [],
         _otherTimelines = [];
 
+    /// <param name="Types">Those of its events.</param>
     /// <param name="Company">The size of the group in which it ran.</param>
-    private sealed record Entry(string Subject, SubjectOutcome Outcome, int Events, int Company);
+    private sealed record Entry(string Subject, SubjectOutcome Outcome, string[] Types, int Company);
 
     public int Count => _subjects.Count;
 
@@ -38,6 +39,7 @@ internal sealed class BacktestBuilder(bool hasCurrent)
             {
                 Draft = outcome.Draft with { Steps = [] },
                 Current = outcome.Current is { } was ? was with { Steps = [] } : null,
+                Differences = [.. outcome.Differences.Select(one => one with { Examples = [] })],
             };
         outcome = outcome with { Failures = [.. outcome.Failures.Select(KeepOneJournal)] };
         _bytes += outcome.Bytes;
@@ -46,7 +48,7 @@ internal sealed class BacktestBuilder(bool hasCurrent)
         _subjects[subject.Name] = new Entry(
             subject.Name,
             outcome,
-            subject.Events.Count(past => past.Cause is null),
+            [.. subject.Events.Where(past => past.Cause is null).Select(past => past.Event.Type)],
             company
         );
 
@@ -96,15 +98,15 @@ internal sealed class BacktestBuilder(bool hasCurrent)
             where HasSteps(entry.Outcome)
             orderby !entry.Outcome.IsChanged
             select new BacktestTimelines(entry.Subject, entry.Outcome.Current?.Steps ?? [], entry.Outcome.Draft.Steps);
-        return new Backtest
+        var backtest = new Backtest
         {
-            Events = entries.Sum(entry => (long)entry.Events),
+            Events = entries.Sum(entry => (long)entry.Types.Length),
             Subjects = entries.Length,
             TotalSubjects = names.Length,
-            Draft = Sum([.. entries.Select(entry => entry.Outcome.Draft)]),
-            Current = hasCurrent
-                ? Sum([.. entries.Select(entry => entry.Outcome.Current).OfType<VersionOutcome>()])
-                : null,
+            Draft = Sum(entries.Select(entry => entry.Outcome.Draft)),
+            Current = hasCurrent ? Sum(entries.Select(entry => entry.Outcome.Current)) : null,
+            DraftAhead = Sum(entries.Select(entry => entry.Outcome.DraftAhead)),
+            CurrentAhead = hasCurrent ? Sum(entries.Select(entry => entry.Outcome.CurrentAhead)) : null,
             ChangedSubjects = [.. entries.Where(entry => entry.Outcome.IsChanged).Select(entry => entry.Subject)],
             SawTodaysData = entries.Any(entry =>
                 entry.Outcome is { Draft.SawToday: true } or { Current.SawToday: true }
@@ -113,11 +115,25 @@ internal sealed class BacktestBuilder(bool hasCurrent)
             Failures = [.. failures.Take(MaxFailures)],
             Timelines = [.. timelines.Take(MaxTimelines)],
         };
+        var asks = entries.SelectMany(entry => entry.Types).CountBy(type => type).ToDictionary();
+        IEnumerable<BacktestDifference> differences = entries
+            .SelectMany(entry => entry.Outcome.Differences)
+            .Concat(ListSetbacks(backtest.Current, backtest.Draft, isAhead: false))
+            .Concat(ListSetbacks(backtest.CurrentAhead, backtest.DraftAhead, isAhead: true))
+            .Where(one => one.Count > 0)
+            .Select(one => one with { Asks = asks.GetValueOrDefault(one.Function) });
+        return backtest with { Differences = [.. BacktestDifference.Merge(differences)] };
     }
+
+    private static BacktestDifference[] ListSetbacks(BacktestTotals? was, BacktestTotals now, bool isAhead) =>
+        [
+            new(DifferenceKind.Failed, isAhead, "", "") { Count = now.Failed - (was?.Failed ?? 0) },
+            new(DifferenceKind.Inconclusive, isAhead, "", "") { Count = now.Inconclusive - (was?.Inconclusive ?? 0) },
+        ];
 
     private static Entry AsInconclusive(Entry entry)
     {
-        (VersionOutcome draft, VersionOutcome? current, _, _) = entry.Outcome;
+        (VersionOutcome draft, VersionOutcome? current) = (entry.Outcome.Draft, entry.Outcome.Current);
         current = current is null ? null : current with { IsInconclusive = true };
         return entry with
         {
@@ -131,14 +147,14 @@ internal sealed class BacktestBuilder(bool hasCurrent)
     private static (string, string, Excuse?) KindOf(DraftFailure failure) =>
         (failure.Type, failure.Location, failure.Excuse);
 
-    private static BacktestTotals Sum(VersionOutcome[] outcomes) =>
+    private static BacktestTotals Sum(IEnumerable<VersionOutcome?> outcomes) =>
         new()
         {
-            Runs = outcomes.Sum(outcome => (long)outcome.Runs),
-            Failed = outcomes.Sum(outcome => (long)outcome.Failed),
-            Inconclusive = outcomes.Count(outcome => outcome.IsInconclusive),
+            Runs = outcomes.Sum(outcome => outcome?.Runs ?? 0L),
+            Failed = outcomes.Sum(outcome => outcome?.Failed ?? 0L),
+            Inconclusive = outcomes.Count(outcome => outcome is { IsInconclusive: true }),
             Effects = outcomes
-                .SelectMany(outcome => outcome.Effects)
+                .SelectMany(outcome => outcome?.Effects ?? [])
                 .AggregateBy(effect => effect.Function, 0L, (sum, effect) => sum + effect.Count)
                 .ToImmutableSortedDictionary(StringComparer.Ordinal),
         };
@@ -158,6 +174,7 @@ internal sealed class BacktestBuilder(bool hasCurrent)
             Excuse.IncompleteHistory => "the subject's history is incomplete",
             Excuse.OutdatedEvent => "the event's type has changed since",
             Excuse.PastOutage => "a request really failed then, and the current version does not repeat it",
+            Excuse.Ahead => "it is yet to come, if nothing else happens",
             _ => null,
         };
         return new(first.Location, first.Error, subject, same.Sum(one => (long)one.Failure.Runs), excuse)

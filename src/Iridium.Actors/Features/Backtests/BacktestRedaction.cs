@@ -29,6 +29,19 @@ internal static class BacktestRedaction
         {
             Draft = Redact(backtest.Draft, known),
             Current = backtest.Current is { } current ? Redact(current, known) : null,
+            DraftAhead = Redact(backtest.DraftAhead, known),
+            CurrentAhead = backtest.CurrentAhead is { } ahead ? Redact(ahead, known) : null,
+            Differences =
+            [
+                .. from one in backtest.Differences
+                let function = known.Contains(one.Function) ? one.Function : Hidden
+                select one with
+                {
+                    Function = function,
+                    Parameter = "",
+                    Examples = [],
+                },
+            ],
             ChangedSubjects = [.. backtest.ChangedSubjects.Select(_ => Hidden)],
             Failures = [.. backtest.Failures.Select(failure => Redact(failure, $"{candidate.Template.File}:"))],
             Timelines = [],

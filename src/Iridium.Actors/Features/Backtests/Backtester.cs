@@ -43,6 +43,8 @@ internal sealed class Backtester : IDisposable
     private readonly StoredVersion _draft;
     private readonly StoredVersion? _current;
     private readonly CancellationToken _cancellation;
+    private readonly TimeProvider _time;
+    private readonly long _started;
     private readonly CancellationTokenSource _timeout;
     private readonly CancellationTokenSource _stop;
     private readonly TenantCopies _copies;
@@ -74,7 +76,9 @@ internal sealed class Backtester : IDisposable
     {
         _deployment = new ProgramId(tenant, draft.Template.Deployment);
         (_node, _draft, _current, _cancellation) = (node, draft, current, cancellationToken);
-        _timeout = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time ?? context.Time);
+        _time = time ?? context.Time;
+        _started = _time.GetTimestamp();
+        _timeout = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _time);
         _stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _timeout.Token);
         _copies = new TenantCopies(tenant, _deployment.Name, context, _stop.Token);
         _queries = new BacktestQueries(store.Database, tenant);
@@ -93,6 +97,12 @@ internal sealed class Backtester : IDisposable
 
     /// <summary>The fuel that the tenant has been charged.</summary>
     public long Fuel => _copies.Fuel;
+
+    /// <summary>
+    /// The most recent subjects have the open waits. An endless loop behind those must leave most of the budget to the
+    /// older ones, in whose past it rejects the deploy.
+    /// </summary>
+    private bool LooksAhead => IsExhaustive || (Fuel <= MaxFuel / 3 && _time.GetElapsedTime(_started) < TimeLimit / 3);
 
     /// <summary>Runs the subjects of the log until now.</summary>
     public async Task<Backtest> RunAsync(BacktestLog log, DateTimeOffset now)
@@ -293,6 +303,7 @@ internal sealed class Backtester : IDisposable
             if (_result.IsFull || (Fuel >= MaxFuel && !IsExhaustive))
                 await _timeout.CancelAsync().ConfigureAwait(false);
             _stop.Token.ThrowIfCancellationRequested();
+            settings = settings with { Ahead = LooksAhead ? BacktestSettings.Future : TimeSpan.Zero };
             var request = new RunBacktest(
                 settings,
                 _draft,

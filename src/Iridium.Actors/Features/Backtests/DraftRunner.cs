@@ -34,9 +34,6 @@ internal sealed class DraftRunner(
     /// <summary>How many of a subject's later events are searched for those that the run has caused.</summary>
     private const int MaxLaterEvents = 20;
 
-    /// <summary>Long enough for a yearly renewal to come round.</summary>
-    private static readonly TimeSpan Future = TimeSpan.FromDays(400);
-
     /// <summary>Runs a backtest of one event on undeployed source, with a clock that runs on into the future.</summary>
     /// <param name="wanted">The id of a logged event, or the type of a sample; empty for the first handler's.</param>
     /// <param name="data">That of a sample; null to make it from the declared type.</param>
@@ -79,7 +76,7 @@ internal sealed class DraftRunner(
             current: null,
             cancellationToken
         );
-        Backtest result = await backtester.RunOneAsync(only, log, now + Future).ConfigureAwait(false);
+        Backtest result = await backtester.RunOneAsync(only, log, now + BacktestSettings.Future).ConfigureAwait(false);
         return new EventTrial(input, result, StoredWarning.In(candidate.Template));
     }
 

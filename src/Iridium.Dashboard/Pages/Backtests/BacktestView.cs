@@ -10,6 +10,8 @@ internal static class BacktestView
     /// <summary>The changed subjects without a timeline that are still named.</summary>
     private const int MaxNamed = 200;
 
+    private static readonly BacktestSummary Sentences = new(BacktestSummary.InEnglish);
+
     public static Html Render(Visit visit, DeploymentPlan plan)
     {
         if (plan.Backtest is not { } backtest)
@@ -17,10 +19,11 @@ internal static class BacktestView
         if (backtest.TotalSubjects == 0)
             return Notice($"There are no recent events to try it on. In the editor, Run tries a sample.");
         string? current = backtest.Current is null ? null : $"Version {plan.FromVersion}";
-        Html rows = Each(backtest.Compare(), row => $"""
-                <tr><th scope="row">{row.Name}</th>{When(current is not null, $"<td>{row.Current ?? 0:N0}</td>")}
-                  <td class="{(row.Current == row.Draft ? "" : "differs")}">{row.Draft:N0}</td></tr>
-                """);
+        Html Rows(bool isAhead) => Each(backtest.Compare(isAhead), row => $"""
+                    <tr><th scope="row">{row.Name}</th>{When(current is not null, $"<td>{row.Current ?? 0:N0}</td>")}
+                      <td class="{(row.Current == row.Draft ? "" : "differs")}">{row.Draft:N0}</td></tr>
+                    """);
+        Html ahead = $"""<tr><th scope="rowgroup" colspan="3">If nothing else happens</th></tr>{Rows(isAhead: true)}""";
         Html caveats = PlanView.Rows(backtest.ListCaveats().Select(visit.Wording.OfService), "Note", "warn");
         string[] unlisted = [.. backtest.ChangedSubjects.Except(backtest.Timelines.Select(one => one.Subject))];
         string names = string.Join(", ", unlisted.Take(MaxNamed)) + (unlisted.Length > MaxNamed ? ", …" : "");
@@ -29,8 +32,10 @@ internal static class BacktestView
             verb = current is null ? "for which it would have done something" : "would have been handled differently";
         return $"""
             <div class="backtest"><h3>{(visit.IsConsole ? "Tried on" : "Backtest of")} {backtest.Coverage}</h3>
+            <p>{Sentences.Of(backtest)}</p>
             <table><thead><tr><td></td>{When(current is not null, $"<th>{current}</th>")}<th>Draft</th></tr></thead>
-              <tbody>{rows}</tbody></table>
+              <tbody>{Rows(isAhead: false)}</tbody>
+              <tbody>{When(backtest.Compare(isAhead: true).Any(), ahead)}</tbody></table>
             <ul class="plan">{Failures(visit, backtest)}{caveats}</ul>
             <h3>{Count(backtest.ChangedSubjects.Length, "subject")} {verb}</h3>
             <div class="subjects">{Each(backtest.Timelines.Index(), one => Subject(one.Item, isOpen: one.Index == 0))}
@@ -97,7 +102,7 @@ internal static class BacktestView
 
     private static Html Timeline(Visit visit, ImmutableArray<BacktestStep> steps, DateTimeOffset start)
     {
-        Html moments = Each(steps.GroupBy(step => Since(step.At - start)), same =>
+        Html moments = Each(steps.GroupBy(step => Since(step, start)), same =>
             $"<dt>{same.Key}</dt>{Each(same, step => Step(visit, step))}"
         );
         return steps.IsEmpty ? (Html)$"""<p class="muted">Nothing runs.</p>""" : $"<dl>{moments}</dl>";
@@ -110,20 +115,8 @@ internal static class BacktestView
         return $"""<dd data-kind="{step.Kind}">{(step.Differs ? (Html)$"<mark>{text}</mark>" : text)}</dd>""";
     }
 
-    private static string Since(TimeSpan time)
-    {
-        (int Count, string Unit)[] parts =
-        [
-            (time.Days, "day"),
-            (time.Hours, "hour"),
-            (time.Minutes, "minute"),
-            (time.Seconds, "second"),
-        ];
-        IEnumerable<string> largest = parts
-            .SkipWhile(part => part.Count == 0)
-            .Take(2)
-            .Where(part => part.Count > 0)
-            .Select(part => Count(part.Count, part.Unit));
-        return time.TotalSeconds < 1 ? "at once" : $"after {string.Join(' ', largest)}";
-    }
+    private static string Since(BacktestStep step, DateTimeOffset start) =>
+        step.IsAhead ? $"after {Sentences.Of(step.At - start)}, if nothing else happens"
+        : (step.At - start).TotalSeconds < 1 ? "at once"
+        : $"after {Sentences.Of(step.At - start)}";
 }

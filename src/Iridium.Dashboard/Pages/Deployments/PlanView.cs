@@ -103,7 +103,7 @@ internal static class PlanView
                 """,
             { HasFailures: true } => Notice("bad", $"Version {version} uses an undefined name.", "Correct the code."),
             { Untried: > 0 } => Notice("warn", $"The plan is incomplete.", incomplete),
-            { Backtest.Draft.Failed: > 0 } => Notice(
+            { Backtest.Failures: [_, ..] } => Notice(
                 "warn",
                 $"Version {version} can be deployed.",
                 "But some of its runs fail."
