@@ -51,6 +51,9 @@ internal static partial class Words
 
     public static string T(Sentence text) => string.Concat(text.Fill(words => words));
 
+    /// <summary>Translates a text of a package that cannot refer to this one.</summary>
+    public static string Of(FormattableString text) => T(new Sentence(text));
+
     /// <param name="name">Never a tenant's text, because a localizer remembers each name that it has not found.</param>
     public static string Translate(string name) =>
         Reader.Value.Localizer?[name] is { ResourceNotFound: false } found ? found.Value : name;
@@ -64,6 +67,9 @@ internal static partial class Words
     {
         private readonly StringBuilder _name = new(literalLength);
         private readonly List<object?> _values = new(formattedCount);
+
+        public Sentence(FormattableString text)
+            : this(0, 0) => (_name, _values) = (new(text.Format), [.. text.GetArguments()]);
 
         public void AppendLiteral(string words) => _name.Append(words);
 

@@ -82,6 +82,7 @@ public sealed class WordsTests
         [
             .. TextsIn("src/Iridium.Dashboard")
                 .Union(TextsIn("src/Iridium.AspNetCore"))
+                .Union(TextsIn("src/Iridium.Client"))
                 .Union(Assets.Texts)
                 .Union(named.SelectMany(Enum.GetNames))
                 .Order(StringComparer.Ordinal),

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Iridium.Actors.Features.Backtests;
+using Iridium.AspNetCore.Http;
 using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
@@ -10,7 +11,7 @@ internal static class BacktestView
     /// <summary>The changed subjects without a timeline that are still named.</summary>
     private const int MaxNamed = 200;
 
-    private static readonly BacktestSummary Sentences = new(BacktestSummary.InEnglish);
+    private static readonly BacktestSummary Sentences = new(Words.Of);
 
     public static Html Render(Visit visit, DeploymentPlan plan)
     {
@@ -23,7 +24,7 @@ internal static class BacktestView
                     <tr><th scope="row">{row.Name}</th>{When(current is not null, $"<td>{row.Current ?? 0:N0}</td>")}
                       <td class="{(row.Current == row.Draft ? "" : "differs")}">{row.Draft:N0}</td></tr>
                     """);
-        Html ahead = $"""<tr><th scope="rowgroup" colspan="3">If nothing else happens</th></tr>{Rows(isAhead: true)}""";
+        Html ahead = $"""<tr><th scope="rowgroup" colspan="3">{T("If nothing else happens")}</th></tr>{Rows(true)}""";
         Html caveats = PlanView.Rows(backtest.ListCaveats().Select(visit.Wording.OfService), "Note", "warn");
         string[] unlisted = [.. backtest.ChangedSubjects.Except(backtest.Timelines.Select(one => one.Subject))];
         string names = string.Join(", ", unlisted.Take(MaxNamed)) + (unlisted.Length > MaxNamed ? ", …" : "");
@@ -116,7 +117,7 @@ internal static class BacktestView
     }
 
     private static string Since(BacktestStep step, DateTimeOffset start) =>
-        step.IsAhead ? $"after {Sentences.Of(step.At - start)}, if nothing else happens"
-        : (step.At - start).TotalSeconds < 1 ? "at once"
-        : $"after {Sentences.Of(step.At - start)}";
+        step.IsAhead ? T($"after {Sentences.Of(step.At - start)}, if nothing else happens")
+        : (step.At - start).TotalSeconds < 1 ? T("at once")
+        : T($"after {Sentences.Of(step.At - start)}");
 }
