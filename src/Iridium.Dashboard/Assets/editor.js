@@ -23,7 +23,7 @@
     automaticLayout: true, readOnly: !isEditable, minimap: { enabled: false }, scrollBeyondLastLine: false, fixedOverflowWidgets: true,
     fontFamily: getComputedStyle(document.documentElement).getPropertyValue('--mono'), fontSize: 13, lineHeight: 22, padding: { top: 8 },
     lineNumbersMinChars: 4, stickyScroll: { enabled: false }, scrollbar: { alwaysConsumeMouseWheel: false }, overviewRulerBorder: false,
-    hideCursorInOverviewRuler: true, acceptSuggestionOnEnter: 'smart', editContext: false, ariaLabel: 'Source code',
+    hideCursorInOverviewRuler: true, acceptSuggestionOnEnter: 'smart', editContext: false, ariaLabel: t('Source code'),
   };
 
   /** Monaco takes only hexadecimal colors, so the page's are painted and read back. */
@@ -101,7 +101,7 @@
     const hadFocus = element('tabs').contains(document.activeElement);
     element('tabs').replaceChildren(...[...files.values()].map(file => {
       const tab = Object.assign(document.createElement('button'), { textContent: labelOf(file.path), ariaCurrent: `${file === current}` });
-      if (isChanged(file)) Object.assign(tab, { className: 'changed', title: 'Changed' });
+      if (isChanged(file)) Object.assign(tab, { className: 'changed', title: t('Changed') });
       tab.addEventListener('click', () => show(file));
       return tab;
     }));
@@ -231,7 +231,7 @@
     for (const { module, name, signature, documentation } of completion.functionsOf(stubs)) {
       const call = () => insert([...completion.importOf(monaco, current.model, module, name), { range: editor.getSelection(), text: `${name}()` }], 1);
       const about = create('div', { className: 'about' }, create('p', {}, documentation), create('pre', {}, `from ${module} import ${name}\n${signature}`));
-      if (isEditable) about.append(create('button', { className: 'small', type: 'button', onclick: call }, 'Insert at the cursor'));
+      if (isEditable) about.append(create('button', { className: 'small', type: 'button', onclick: call }, t('Insert at the cursor')));
       const summary = create('summary', { className: 'clip' }, create('code', {}, name), ' ', create('span', { className: 'muted' }, documentation.split('\n')[0]));
       element('functions').append(create('details', { className: 'function' }, summary, about));
       element('functions').hidden = false;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Iridium.AspNetCore.Http;
 using Iridium.Palladium.Errors;
 
 namespace Iridium.Dashboard.Pages;
@@ -285,18 +286,7 @@ internal static class Parts
         };
 
     /// <summary>Says a length of time in its two largest units, such as "1 day 12 hours".</summary>
-    public static string InWords(TimeSpan time) =>
-        time switch
-        {
-            { Days: > 0, Hours: > 0 } => T($"{time.Days:# day|# days} {time.Hours:# hour|# hours}"),
-            { Days: > 0 } => T($"{time.Days:# day|# days}"),
-            { Hours: > 0, Minutes: > 0 } => T($"{time.Hours:# hour|# hours} {time.Minutes:# minute|# minutes}"),
-            { Hours: > 0 } => T($"{time.Hours:# hour|# hours}"),
-            { Minutes: > 0, Seconds: > 0 } => T($"{time.Minutes:# minute|# minutes} {time.Seconds:# second|# seconds}"),
-            { Minutes: > 0 } => T($"{time.Minutes:# minute|# minutes}"),
-            { Seconds: > 0 } => T($"{time.Seconds:# second|# seconds}"),
-            _ => Duration(time),
-        };
+    public static string InWords(TimeSpan time) => new BacktestSummary(Words.Of).Of(time);
 
     public static string Bytes(long bytes) =>
         bytes switch

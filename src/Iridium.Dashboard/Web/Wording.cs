@@ -16,15 +16,9 @@ internal sealed partial class Wording(bool isForOperator, bool isForConsole = fa
     private static readonly (string Term, string Plain)[] Vocabulary =
     [
         ("recent calls", "recent runs"),
-        ("breaks calls", "makes runs fail"),
         ("top-level code", "code outside the functions"),
         ("new source", "new version"),
         ("makes a request that has no recorded result", "does something that the earlier code did not"),
-        ("has this source", "has this code"),
-        ("the code, or add a migration", "the code so that it fits them"),
-        ("the budget did not cover", "there was no time for"),
-        ("the log was too long", "the activity was too long"),
-        ("read-only functions were called, so the runs saw", "the runs looked up"),
         ("the backtest", "the trial"),
         ("instance is waiting", "run is waiting"),
         ("instances are waiting", "runs are waiting"),
@@ -72,6 +66,11 @@ internal sealed partial class Wording(bool isForOperator, bool isForConsole = fa
             OperationCanceledException => Late,
             DeploymentRejectedException { Plan: not null } => T(
                 "Nothing was deployed, because the plan has found a problem. Choose Show the plan to see it."
+            ),
+            ArgumentException
+                when !isForOperator && RefusedSetting().Match(failure.Message) is { Success: true } refusal => InWords(
+                refusal.Groups["label"],
+                refusal.Groups["host"]
             ),
             ArgumentException => OfService(failure.Message.Split(" (Parameter '")[0]),
             _ when isForOperator => failure.Message,
@@ -150,6 +149,11 @@ internal sealed partial class Wording(bool isForOperator, bool isForConsole = fa
             ? status.Value
             : null;
 
+    private static string InWords(Group label, Group host) =>
+        host.Success
+            ? T($"The setting “{label}” leads to {host}, which scripts may not reach. Check it, or contact support.")
+            : T($"The setting “{label}” is required.");
+
     private static string PlainLimit(Match limit) =>
         limit.Groups["unit"].Success ? "steps"
         : limit.Groups["retry"].Success ? "This run"
@@ -188,16 +192,21 @@ internal sealed partial class Wording(bool isForOperator, bool isForConsole = fa
         type is "Fault" or "Undelivered" ? OfCluster(message) : Of(message);
 
     /// <summary>
-    /// The service's own words within a run's error: a limit's unit and setting, and an instance's name.
+    /// The service's own words within a run's error: a limit's unit and setting, an instance's name, and our module.
     /// </summary>
     [GeneratedRegex(
         @"(?<=more than [\d,]+ )(?<unit>fuel)| \(the tenant's max-[a-z-]+\)|(?<retry>^'[^']+'(?= cannot be retried))"
+            + @"|\biridium\.\w+\.(?=[A-Z]\w*: )"
     )]
     private static partial Regex LimitOfRun();
 
     /// <summary>The host call behind every HTTP library, up to its last parenthesis before the next one.</summary>
     [GeneratedRegex("""\b_http\.send\b(\('(?<method>[^']*)', ['"](?<url>(?>[^'"]*))((?!_http\.send).)*\))?""")]
     private static partial Regex Request();
+
+    /// <summary>The two refusals that someone who only fills in a form can get from the service.</summary>
+    [GeneratedRegex(@"^The setting “(?<label>.*)” (is required|leads to (?<host>\S+), which)")]
+    private static partial Regex RefusedSetting();
 
     [GeneratedRegex(@"(?<=\bstatus\W{1,3})[0-9]{3}")]
     private static partial Regex Status();

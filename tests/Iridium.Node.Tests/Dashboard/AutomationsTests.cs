@@ -12,9 +12,6 @@ namespace Iridium.Node.Tests.Dashboard;
 /// <summary>The three pages of a customer as the server renders them, and the APIs that have the same facts.</summary>
 public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHost>
 {
-    private const string Jargon =
-        @"(?i).{0,40}\b(programs?|instances?|keys?|fuel|deployments?|backtest|migrations?|top-level)\b.{0,40}";
-
     [Fact]
     public async Task A_customer_has_three_tabs_and_an_operator_has_them_among_others()
     {
@@ -245,96 +242,6 @@ public sealed class AutomationsTests(BillingHost host) : IClassFixture<BillingHo
         }
 
         await UntilAsync(client, RunStatus.Succeeded, 3);
-    }
-
-    /// <summary>It follows every link, part and question, so a page that is added later is covered too.</summary>
-    [Fact]
-    public async Task Nothing_that_a_customer_can_reach_says_program_instance_key_or_fuel()
-    {
-        const string Careless = """
-            import socket
-            from iridium import on, schedule
-            seen = 0
-            @on("invoice.voided")
-            def count(event):
-                global seen
-                seen += 1
-                while True: pass
-            @on("invoice.created")
-            def report(event): print(seen)
-            def tick(): pass
-            schedule(tick, every=3600)
-            """;
-        IridiumClient client = await host.PrepareAsync("words");
-        using HttpClient http = await host.LogInAsync("words", "admin");
-        await host.Application.Tenants.SetLimitsAsync("words", new TenantLimits { MaxFuelPerCall = 500_000 });
-        string endless = Careless.Replace("import socket", "");
-        await client.DeployAsync("careless", new ProgramSource(endless, "careless.py"), new() { SkipPlan = true });
-        await client.DeployAsync("receipts", new ProgramSource(Receipts + "\n# Again", "receipts.py"));
-        await client.InstallRecipeAsync("dunning");
-        await client.SetWebhookAsync("bank", new WebhookOptions { Verify = "stripe", Keys = ["whsec_1"] });
-        await PublishAsync(client, "invoice.voided", 9);
-        await UntilAsync(client, RunStatus.Failed, 2);
-        HashSet<string> seen = [];
-        List<string> found = [];
-        Queue<(string Address, string? Source)> pending = new([
-            ("./", null),
-            ("automation?name=missing", null),
-            ("editor?name=missing&version=3", null),
-            ("check?name=careless", Careless),
-            ("check?name=careless", Careless.Replace("\"invoice.voided\"", "\"invoice.voided\", serial=True")),
-            ("plan?name=reminders&version=1", Reminders.Replace("Your invoice", "Your bill")),
-            ("plan?name=reminders&version=1", Reminders.Replace("< MINIMUM", "< 1 / 0")),
-            ("plan?name=reminders&version=1", "1 / 0"),
-            ("plan?name=fresh&version=0", Receipts),
-            ("plan?name=receipts&version=0", Receipts),
-            ("deploy?name=reminders&version=7", Receipts),
-            ("try?name=careless", endless),
-            ("try-retry?name=reminders/invoice-8", ""),
-            ("try-retry?name=reminders/invoice-0", ""),
-            ("set-webhook", ""),
-            ("set-secret", ""),
-        ]);
-
-        while (pending.TryDequeue(out (string Address, string? Source) next))
-        {
-            using HttpResponseMessage response = await (
-                next.Source is null
-                    ? http.GetAsync(next.Address)
-                    : http.PostAsync(next.Address, Form(("source", next.Source), ("since", "24h")))
-            );
-            string html = await response.Content.ReadAsStringAsync();
-            string labels = string.Join(" | ", AddressesIn(html, "title|aria-label|placeholder|data-confirm"));
-            found.AddRange(
-                Regex.Matches(TextOf(html) + labels, Jargon).Select(match => $"{next.Address}: {match.Value}")
-            );
-            // The debugger's own links lead to the same page at countless positions.
-            IEnumerable<string> links = AddressesIn(html, "href|data-part|data-source")
-                .Where(link => !Regex.IsMatch(link, "^(assets|#|/)|[?&]at="));
-            foreach (string link in links.Where(seen.Add))
-                pending.Enqueue((link, null));
-            foreach (
-                string question in AddressesIn(html, "action|formaction")
-                    .Where(link => Regex.IsMatch(link, "^(try-|rollback-plan)") && seen.Add(link))
-            )
-                pending.Enqueue((question, ""));
-        }
-
-        Assert.True(found.Count == 0, string.Join('\n', found.Distinct()));
-        string[] expected =
-        [
-            "connections",
-            "debug",
-            "editor",
-            "recipe",
-            "steps",
-            "try-redeliver",
-            "try-repair",
-            "try-retry",
-            "try-switch",
-            "rollback-plan",
-        ];
-        Assert.Empty(expected.Except(seen.Select(link => link.Split('?')[0])));
     }
 
     [Theory]

@@ -4,6 +4,9 @@ using System.Net;
 using System.Text.RegularExpressions;
 using Iridium.Actors;
 using Iridium.Palladium;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Localization;
 
 namespace Iridium.Node.Tests.Dashboard;
 
@@ -107,6 +110,8 @@ public sealed class BillingHost : IAsyncLifetime
     /// <summary>The mails of all tenants, as "address: subject".</summary>
     public ConcurrentQueue<string> Mails { get; } = [];
 
+    internal PseudoLanguage Language { get; } = new();
+
     public Task InitializeAsync() => Application.InitializeAsync();
 
     public Task DisposeAsync() => Application.DisposeAsync();
@@ -209,5 +214,7 @@ public sealed class BillingHost : IAsyncLifetime
             .AddHostFunctions(host =>
                 host.Add("billing.send_mail", SendMail)
                     .Add("billing.is_paid", IsPaid, new HostFunctionOptions { IsReadOnly = true })
-            );
+            )
+            .Services.AddSingleton<IStringLocalizerFactory>(Language)
+            .AddSingleton<IStartupFilter>(Language);
 }

@@ -47,6 +47,7 @@ public sealed class WordsTests
     [Theory]
     [InlineData("_http.send('POST', 'https://a:b@x.com/orders?key=1', {}, b'(', [], None)", "POST x.com/orders")]
     [InlineData("_http.send('GET', 'http://a/', {}) and not _http.send('PUT', 'http://b')", "GET a/ and not PUT b")]
+    [InlineData("iridium.http.ConnectionError: it was refused", "ConnectionError: it was refused")]
     [InlineData("It waits for _http.send", "It waits for http.request")]
     public void A_customer_reads_a_request_as_its_method_and_its_place(string text, string plain)
     {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.RegularExpressions;
 using Iridium.Actors.Features.Backtests;
 using Iridium.AspNetCore.Http;
 using static Iridium.Dashboard.Pages.Parts;
@@ -6,41 +7,51 @@ using static Iridium.Dashboard.Pages.Parts;
 namespace Iridium.Dashboard.Pages;
 
 /// <summary>What a draft would have done with logged events, beside what the current version does.</summary>
-internal static class BacktestView
+internal static partial class BacktestView
 {
     /// <summary>The changed subjects without a timeline that are still named.</summary>
     private const int MaxNamed = 200;
 
-    private static readonly BacktestSummary Sentences = new(Words.Of);
+    [GeneratedRegex("""^http\.([a-z]+)\(['"]([^'"]*)['"](?:, b'')?,?(.*)\)$""")]
+    private static partial Regex HttpCall { get; }
 
     public static Html Render(Visit visit, DeploymentPlan plan)
     {
         if (plan.Backtest is not { } backtest)
             return None;
         if (backtest.TotalSubjects == 0)
-            return Notice($"There are no recent events to try it on. In the editor, Run tries a sample.");
-        string? current = backtest.Current is null ? null : $"Version {plan.FromVersion}";
+            return Notice(H($"There are no recent events to try it on. In the editor, Run tries a sample."));
+        string? current = backtest.Current is null ? null : T($"Version {plan.FromVersion}");
         Html Rows(bool isAhead) => Each(backtest.Compare(isAhead), row => $"""
-                    <tr><th scope="row">{row.Name}</th>{When(current is not null, $"<td>{row.Current ?? 0:N0}</td>")}
+                    <tr><th scope="row">{Plain(visit, row.Name) ?? (object)RunView.TypeOf(row.Name)}</th>
+                      {When(current is not null, $"<td>{row.Current ?? 0:N0}</td>")}
                       <td class="{(row.Current == row.Draft ? "" : "differs")}">{row.Draft:N0}</td></tr>
                     """);
         Html ahead = $"""<tr><th scope="rowgroup" colspan="3">{T("If nothing else happens")}</th></tr>{Rows(true)}""";
-        Html caveats = PlanView.Rows(backtest.ListCaveats().Select(visit.Wording.OfService), "Note", "warn");
+        Html caveats = PlanView.Rows(backtest.ListCaveats().Select(one => Explain(visit, one)), T("Note"), "warn");
         string[] unlisted = [.. backtest.ChangedSubjects.Except(backtest.Timelines.Select(one => one.Subject))];
         string names = string.Join(", ", unlisted.Take(MaxNamed)) + (unlisted.Length > MaxNamed ? ", …" : "");
-        string verb = current is null ? "with effects" : "with other effects";
-        if (visit.IsConsole)
-            verb = current is null ? "for which it would have done something" : "would have been handled differently";
+        string coverage =
+            !visit.IsConsole ? $"Backtest of {backtest.Coverage}"
+            : backtest.Subjects == backtest.TotalSubjects ? T($"Tried on {backtest.Events:# event|# events}")
+            : T($"Tried on only a part of the activity: {backtest.Events:# event|# events}");
+        int count = backtest.ChangedSubjects.Length;
+        string changed =
+            !visit.IsConsole ? $"{Count(count, "subject")} with {(current is null ? "" : "other ")}effects"
+            : current is null ? T($"{count:# subject|# subjects} for which it would have done something")
+            : T($"{count:# subject|# subjects} would have been handled differently");
+        Html meaning = visit.IsConsole ? Remark(T("A subject is what events are about, such as one order.")) : None;
         return $"""
-            <div class="backtest"><h3>{(visit.IsConsole ? "Tried on" : "Backtest of")} {backtest.Coverage}</h3>
-            <p>{Sentences.Of(backtest)}</p>
-            <table><thead><tr><td></td>{When(current is not null, $"<th>{current}</th>")}<th>Draft</th></tr></thead>
+            <div class="backtest"><h3>{coverage}</h3>
+            <p><strong>{new BacktestSummary(Words.Of).Of(backtest)}</strong></p>
+            <table><thead><tr><td></td>{When(current is not null, $"<th>{current}</th>")}
+              <th>{T("Draft")}</th></tr></thead>
               <tbody>{Rows(isAhead: false)}</tbody>
               <tbody>{When(backtest.Compare(isAhead: true).Any(), ahead)}</tbody></table>
             <ul class="plan">{Failures(visit, backtest)}{caveats}</ul>
-            <h3>{Count(backtest.ChangedSubjects.Length, "subject")} {verb}</h3>
+            <h3>{changed}</h3>{meaning}
             <div class="subjects">{Each(backtest.Timelines.Index(), one => Subject(one.Item, isOpen: one.Index == 0))}
-              {When(unlisted.Length > 0, $"""<p class="muted">Also {names}</p>""")}</div></div>
+              {(unlisted.Length > 0 ? Remark(T($"Also {names}")) : None)}</div></div>
             """;
 
         Html Subject(BacktestTimelines subject, bool isOpen)
@@ -48,15 +59,14 @@ internal static class BacktestView
             DateTimeOffset start = subject.Current.Concat(subject.Draft).Min(step => step.At);
             Html before = $"<div><strong>{current}</strong>{Timeline(visit, subject.Current, start)}</div>";
             Html badge =
-                subject.Draft.Any(step => step.Kind == BacktestStepKind.Failure) ? Badge("Fails", "bad")
+                subject.Draft.Any(step => step.Kind == BacktestStepKind.Failure) ? Badge(T("Fails"), "bad")
                 : backtest.ChangedSubjects.Contains(subject.Subject) ? None
-                : Badge("Inconclusive", "warn");
+                : Badge(visit.IsConsole ? T("Not tried to the end") : "Inconclusive", "warn");
             return $"""
-                <details {(isOpen ? "open" : "")}><summary><code>{subject.Subject}</code> {Time(
-                    start
-                )} {badge}</summary>
+                <details {(isOpen ? "open" : "")}>
+                  <summary><code>{subject.Subject}</code> {Time(start)} {badge}</summary>
                 <div class="versions">{When(current is not null, before)}
-                  <div><strong>Draft</strong>{Timeline(visit, subject.Draft, start)}</div></div></details>
+                  <div><strong>{T("Draft")}</strong>{Timeline(visit, subject.Draft, start)}</div></div></details>
                 """;
         }
     }
@@ -64,9 +74,15 @@ internal static class BacktestView
     public static Html Render(Visit visit, EventTrial trial)
     {
         if (trial.Result.Timelines is not [{ Draft: [var first, ..] steps }])
-            return Problem("The run needs more time, or more reads, than a trial has.");
+            return Problem(T("The run needs more time, or more reads, than a trial has."));
+        string input = trial.Input.Split(' ', 4) switch
+        {
+            ["A", "sample", "of", var sample] => T($"A sample of {sample}"),
+            [_, "logged", _, var id] => T($"The logged event {id}"),
+            _ => trial.Input,
+        };
         return $"""
-            <div class="backtest"><p class="muted">{trial.Input}</p>{Timeline(visit, steps, first.At)}
+            <div class="backtest">{Remark(input)}{Timeline(visit, steps, first.At)}
             <div class="row">{Each(DebugLinks(visit, trial.Result), link => link)}</div></div>
             """;
     }
@@ -78,10 +94,13 @@ internal static class BacktestView
             string error = $"{failure.Location}  {visit.Wording.Of(failure.Error)}".TrimStart();
             Html excuse = When(
                 failure.Excuse is not null,
-                Muted($"This does not stop the deploy: {visit.Wording.OfService(failure.Excuse)}.")
+                Muted(T($"This does not stop the deploy: {Explain(visit, failure.Excuse ?? "")}."))
             );
             return PlanView.Row(
-                Badge(failure.Runs == 1 ? "Fails" : $"{failure.Runs} fail", failure.Excuse is null ? "bad" : "warn"),
+                Badge(
+                    failure.Runs == 1 ? T("Fails") : T($"{failure.Runs} fail"),
+                    failure.Excuse is null ? "bad" : "warn"
+                ),
                 $"""<code>{failure.Subject}</code> {debug}<pre class="error">{error}</pre>{excuse}"""
             );
         });
@@ -98,7 +117,7 @@ internal static class BacktestView
         if (key is null)
             return None;
         string link = visit.Link("debug", ("copy", key), ("do", "failure"));
-        return $"""<a target="_blank" href="{link}">Debug</a>""";
+        return $"""<a target="_blank" href="{link}">{T("Debug")}</a>""";
     }
 
     private static Html Timeline(Visit visit, ImmutableArray<BacktestStep> steps, DateTimeOffset start)
@@ -106,18 +125,71 @@ internal static class BacktestView
         Html moments = Each(steps.GroupBy(step => Since(step, start)), same =>
             $"<dt>{same.Key}</dt>{Each(same, step => Step(visit, step))}"
         );
-        return steps.IsEmpty ? (Html)$"""<p class="muted">Nothing runs.</p>""" : $"<dl>{moments}</dl>";
+        return steps.IsEmpty ? Remark(T("Nothing runs.")) : $"<dl>{moments}</dl>";
     }
 
     private static Html Step(Visit visit, BacktestStep step)
     {
-        bool isOfService = step.Kind == BacktestStepKind.Inconclusive;
-        Html text = $"{(isOfService ? visit.Wording.OfService(step.Text) : visit.Wording.Of(step.Text))}";
+        string words = visit.Wording.Of(step.Text);
+        Html text = step.Kind switch
+        {
+            BacktestStepKind.Inconclusive => $"{Explain(visit, step.Text)}",
+            BacktestStepKind.Omitted when visit.IsConsole => H($"Further steps are not shown."),
+            BacktestStepKind.Output => H($"prints <code>{words}</code>"),
+            BacktestStepKind.Effect when words.Split(' ', 2) is ["answers", var answer] => H(
+                $"answers <code>{answer}</code>"
+            ),
+            BacktestStepKind.Read when words.Split(' ', 2) is ["today's", var call] => H(
+                $"looks up <code>{call}</code> in today's data"
+            ),
+            _ => $"<code>{(visit.IsConsole ? HttpCall.Replace(words, PlainRequest) : words)}</code>",
+        };
         return $"""<dd data-kind="{step.Kind}">{(step.Differs ? (Html)$"<mark>{text}</mark>" : text)}</dd>""";
     }
 
+    /// <summary>Keeps the body, which can be all that differs between the versions.</summary>
+    private static string PlainRequest(Match call) =>
+        Wording.RequestTo(call.Groups[1].Value, call.Groups[2].Value) + call.Groups[3];
+
+    private static string Explain(Visit visit, string phrase) =>
+        Plain(visit, phrase) ?? visit.Wording.OfService(phrase);
+
+    /// <summary>Says a phrase of the backtest, which the command line prints as it is, in a customer's words.</summary>
+    /// <returns>Null for any other text.</returns>
+    private static string? Plain(Visit visit, string phrase)
+    {
+        return phrase switch
+        {
+            _ when !visit.IsConsole => null,
+            "runs" => T("Runs"),
+            "failed runs" => T("Failed runs"),
+            "inconclusive subjects" => T("Not tried to the end"),
+            "there is no earlier version to compare with" => T("there is no earlier version to compare with"),
+            "the current version fails there too" => T("the current version fails there too"),
+            "the current version is inconclusive by then" => T("the current version could not be tried that far"),
+            "today's data may be the cause" => T("today's data may be the cause"),
+            "the subject's history is incomplete" => T("some earlier events are missing"),
+            "the event's type has changed since" => T("the event's type has changed since"),
+            _ when Has("a request really failed") => T("a request really failed then, and is not repeated here"),
+            _ when Has("it is yet to come") => T("it is yet to come, if nothing else happens"),
+            _ when Has("the budget") => T("There was no time to try all subjects."),
+            _ when Has("the log was") => T("Older events are left out, because there are too many."),
+            _ when Has("only a sample") => T("Only some requests were tried, so more may be affected."),
+            _ when Has("read-only") => T("The runs looked up today's data, and not that of their time."),
+            _ when Has("an inconclusive") => T("What was not tried to the end is counted as far as it was tried."),
+            _ when Has("The script uses") || Has("The script waits") => T(
+                "The trial ends here, because the answer to this step is not known."
+            ),
+            _ when Has("The script ") || Has("That run") => T("The trial ends here, because it has reached a limit."),
+            _ when Has("The event does") => T("The trial ends here, because the event does not fit this version."),
+            _ => null,
+        };
+
+        bool Has(string start) => phrase.StartsWith(start, StringComparison.Ordinal);
+    }
+
     private static string Since(BacktestStep step, DateTimeOffset start) =>
-        step.IsAhead ? T($"after {Sentences.Of(step.At - start)}, if nothing else happens")
+        step.IsAhead ? T($"after {InWords(step.At - start)}, if nothing else happens")
         : (step.At - start).TotalSeconds < 1 ? T("at once")
-        : T($"after {Sentences.Of(step.At - start)}");
+        : T($"after {InWords(step.At - start)}");
 }

@@ -27,15 +27,15 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
     /// <summary>Gives context on each side of the position without listing the whole timeline.</summary>
     private const int NearbyCalls = 4;
 
-    private static (string Command, string Title, string Key, string Icon)[] Commands =>
+    private static (string Command, string Title, string Key, string Cap, string Icon)[] Commands =>
         [
-            ("reverse", T("Run back"), "R", "M5 5v14M19 5l-10 7 10 7z"),
-            ("previous", T("Back over"), "ArrowUp", "M20 16a8 8 0 0 0-15-4M4 6v6h6M12 18v.01"),
-            ("back", T("Step back"), "ArrowLeft", "M19 12H5m6-6-6 6 6 6"),
-            ("step", T("Step into"), "ArrowRight", "M5 12h14m-6-6 6 6-6 6"),
-            ("next", T("Step over"), "ArrowDown", "M4 16a8 8 0 0 1 15-4m1-6v6h-6M12 18v.01"),
-            ("out", T("Step out"), "O", "M12 15V4M7 9l5-5 5 5M12 20v.01"),
-            ("continue", T("Continue"), "C", "M19 5v14M5 5l10 7-10 7z"),
+            ("reverse", T("Run back"), "R", "R", "M5 5v14M19 5l-10 7 10 7z"),
+            ("previous", T("Back over"), "ArrowUp", "↑", "M20 16a8 8 0 0 0-15-4M4 6v6h6M12 18v.01"),
+            ("back", T("Step back"), "ArrowLeft", "←", "M19 12H5m6-6-6 6 6 6"),
+            ("step", T("Step into"), "ArrowRight", "→", "M5 12h14m-6-6 6 6-6 6"),
+            ("next", T("Step over"), "ArrowDown", "↓", "M4 16a8 8 0 0 1 15-4m1-6v6h-6M12 18v.01"),
+            ("out", T("Step out"), "O", "O", "M12 15V4M7 9l5-5 5 5M12 20v.01"),
+            ("continue", T("Continue"), "C", "C", "M19 5v14M5 5l10 7-10 7z"),
         ];
 
     /// <summary>Stands where a notice would, so that the source does not jump from one step to the next.</summary>
@@ -139,7 +139,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IPr
         Html buttons = Each(Commands, command => $"""
                 <a class="button" data-soft data-command="{command.Command}" data-key="{command.Key}"
                   aria-keyshortcuts="{command.Key}" href="{Link(_breakpoints, ("do", command.Command))}"
-                  title="{command.Title} ({command.Key.Replace("Arrow", "")})"
+                  title="{command.Title} ({command.Cap})"
                   aria-label="{command.Title}">{Icon(command.Icon)}<span>{command.Title}</span></a>
                 """);
         string seek = visit.LinkInto("debug", program, [("do", "seek"), .. BreakpointsOf(visit)]);

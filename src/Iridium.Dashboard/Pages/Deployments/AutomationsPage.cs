@@ -38,11 +38,7 @@ internal static class AutomationsPage
         );
         Html welcome = When(found.Count == 0, $"""<div class="lead">{Remark(about)}</div>""");
         Html content = $"""
-            {TitleBar(
-                T("Automations"),
-                None,
-                add
-            )}{Outcome}<div>{welcome}</div>
+            {TitleBar(T("Automations"), None, add)}{Outcome}<div>{welcome}</div>
             {await ProposalPage.RenderListAsync(visit)}<div id="automations">{cards}</div>{pager}
             <div>{await RecipePage.RenderOffersAsync(visit, view.Recipes)}</div>
               <div>{(canAdd ? FirstScripts(visit) : None)}</div>
@@ -112,7 +108,8 @@ internal static class AutomationsPage
     {
         Html rows = Each(versions.Reverse(), one =>
         {
-            string? note = one.Note ?? (one.RolledBackTo is { } earlier ? T($"Back to version {earlier}") : null);
+            string? note = one.Note is "From the recipe" ? T("From the recipe") : one.Note;
+            note ??= one.RolledBackTo is { } earlier ? T($"Back to version {earlier}") : null;
             Html author = one.Author is null ? None : Muted(T($"by {one.Author}"));
             return $"""
                 <li><strong>{T($"v{one.Version}")}</strong><span class="grow">{note} {author}</span>

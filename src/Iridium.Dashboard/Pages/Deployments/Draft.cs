@@ -32,7 +32,7 @@ internal static partial class Draft
         if (version == 0)
             return null;
         ProgramSource source = await visit.Client.GetDeploymentHandle(name).GetSourceAsync(version, visit.Cancellation)
-            ?? throw new BadHttpRequestException($"'{name}' is not a Python program, so it cannot be edited here.");
+            ?? throw new BadHttpRequestException(T($"'{name}' is not written in Python, so it cannot be edited here."));
         return (version, source);
     }
 
@@ -93,8 +93,10 @@ internal static partial class Draft
         string[] added = [.. texts.Keys.Except(OtherFilesOf(original))];
         if (Array.Find(added, path => path == original.File || !ModulePath.IsMatch(path)) is { } invalid)
             throw new BadHttpRequestException(
-                $"A new file cannot be named '{invalid}'. Choose a name that can be imported and that the main module "
-                    + "does not have, such as prices.py or tests/test_order.py."
+                T(
+                    $"A new file cannot be named '{invalid}'. Choose a name that can be imported and that the main "
+                        + $"module does not have, such as prices.py or tests/test_order.py."
+                )
             );
         if (form.ContainsKey("source"))
             texts[original.File] = visit.Field("source");

@@ -19,7 +19,7 @@ internal static class DraftActions
         ProgramSource source = await Draft.ReadAsync(visit);
         CompilationResult result = await HandleOf(visit).CompileAsync(source, visit.Cancellation);
         if (result.Errors.IsEmpty && result.Warnings.IsEmpty)
-            return $"""<p class="muted">{Badge("Compiles", "good")} No errors.</p>""";
+            return $"""<p class="muted">{Badge(T("Compiles"), "good")} {T("No errors.")}</p>""";
         // Libraries have many warnings, which would bury those about the user's own files.
         ILookup<bool, SourceError> warnings = result.Warnings.ToLookup(warning =>
             !warning.File.Contains('/') || visit.Context.Request.Form.ContainsKey($"file:{warning.File}")
@@ -28,7 +28,7 @@ internal static class DraftActions
         Html folded = When(
             !elsewhere.IsEmpty,
             $"""
-            <details><summary class="muted">Warnings in packages: {warnings[false].Count()}</summary>
+            <details><summary class="muted">{T($"Warnings in packages: {warnings[false].Count()}")}</summary>
               {elsewhere}</details>
             """
         );
@@ -43,13 +43,13 @@ internal static class DraftActions
                 <div class="notice {tone}" data-problem="{(error.File == source.File ? "" : error.File)}"
                   data-line="{error.Line}" data-column="{error.Column}" data-length="{error.Length}">
                   <button type="button">{error.File}:{error.Line}</button>
-                  <span>{error.Kind}: {visit.Wording.OfService(error.Message)}{HintOf(error)}</span></div>
+                  <span lang="en">{error.Kind}: {visit.Wording.OfService(error.Message)}{HintOf(error)}</span></div>
                 """;
     }
 
     public static async Task<Html> TryAsync(Visit visit)
     {
-        RequireRead(visit, "Running a draft");
+        RequireRead(visit);
         JsonElement? data = ParseData(visit.Field("data"));
         ProgramSource source = await Draft.ReadAsync(visit);
         EventTrial trial = await HandleOf(visit)
@@ -59,29 +59,33 @@ internal static class DraftActions
 
     public static async Task<Html> TestAsync(Visit visit)
     {
-        RequireRead(visit, "Running tests");
+        RequireRead(visit);
         IReadOnlyList<TestOutcome> outcomes = await HandleOf(visit)
             .RunTestsAsync(await Draft.ReadAsync(visit), visit.Cancellation);
         if (outcomes.Count == 0)
-            return $"""
-                <div class="notice">There are no tests. Choose New file, and name it
-                <code>test_{Draft.NameOf(visit)}.py</code>.
-                  A test is a function whose name begins with <code>test_</code>.</div>
-                """;
+            return Notice(
+                H(
+                    $"There are no tests. Choose New file, and name it <code>test_{Draft.NameOf(visit)}.py</code>. "
+                        + $"A test is a function whose name begins with <code>test_</code>."
+                )
+            );
         int passed = outcomes.Count(outcome => outcome.HasPassed);
         int failed = outcomes.Count(outcome => outcome.HasFailed);
         int skipped = outcomes.Count - passed - failed;
         Html rows = Each(outcomes.OrderBy(outcome => !outcome.HasFailed).Take(MaxShownTests), Test);
-        Html counts = $"{passed:N0} passed, {failed:N0} failed{When(skipped > 0, $", {skipped:N0} skipped")}.";
+        string counts =
+            skipped > 0
+                ? T($"{passed:N0} passed, {failed:N0} failed, {skipped:N0} skipped.")
+                : T($"{passed:N0} passed, {failed:N0} failed.");
         Html verdict = Notice($"<strong>{counts}</strong>", failed > 0 ? "bad" : "good");
         return $"""{verdict}<ul class="plan">{rows}</ul>""";
 
         Html Test(TestOutcome outcome)
         {
             Html badge =
-                outcome.HasFailed ? Badge("Failed", "bad")
-                : outcome.HasPassed ? Badge("Passed", "good")
-                : Badge("Skipped", "");
+                outcome.HasFailed ? Badge(T("Failed"), "bad")
+                : outcome.HasPassed ? Badge(T("Passed"), "good")
+                : Badge(T("Skipped"), "");
             Html failure = When(
                 outcome.HasFailed,
                 $"""
@@ -98,7 +102,7 @@ internal static class DraftActions
 
     public static async Task<Html> PlanAsync(Visit visit)
     {
-        RequireRead(visit, "A plan");
+        RequireRead(visit);
         await CheckNewNameAsync(visit);
         var options = new DeployOptions { ExpectedVersion = visit.Count("version") };
         ProgramSource source = await Draft.ReadAsync(visit);
@@ -112,8 +116,8 @@ internal static class DraftActions
             ("allow-failures", plan.HasFailures ? "true" : null)
         );
         Html button = plan.HasFailures
-            ? (Html)$"""<button class="danger" formaction="{deploy}">Deploy despite the failures</button>"""
-            : $"""<button class="primary" formaction="{deploy}">Deploy version {plan.ToVersion}</button>""";
+            ? (Html)$"""<button class="danger" formaction="{deploy}">{T("Deploy despite the failures")}</button>"""
+            : $"""<button class="primary" formaction="{deploy}">{T($"Deploy version {plan.ToVersion}")}</button>""";
         bool canDeploy = visit.Can(IridiumRoles.Deploy) && plan.ToVersion != plan.FromVersion && !plan.HasRejections;
         Html actions = When(canDeploy, $"""<div class="row end">{button}</div>""");
         return $"{PlanView.Render(visit, plan)}{actions}";
@@ -142,8 +146,7 @@ internal static class DraftActions
         };
 
     /// <summary>Plans and trials show the state of instances, and tests can show the source.</summary>
-    public static void RequireRead(Visit visit, string action) =>
-        visit.Require(IridiumRoles.Read, $"{action} needs the role read too.");
+    public static void RequireRead(Visit visit) => visit.Require(IridiumRoles.Read, T("This needs the role read too."));
 
     private static DeploymentHandle HandleOf(Visit visit) => visit.Client.GetDeploymentHandle(Draft.NameOf(visit));
 
@@ -155,7 +158,7 @@ internal static class DraftActions
         }
         catch (JsonException)
         {
-            throw new BadHttpRequestException("""The data is not JSON, such as {"amount": 50}.""");
+            throw new BadHttpRequestException(T("""The data is not JSON, such as {"amount": 50}."""));
         }
     }
 
@@ -167,7 +170,9 @@ internal static class DraftActions
         if (isNew && await visit.Client.GetDeploymentAsync(name, visit.Cancellation) is not null)
         {
             throw new DeploymentRejectedException(
-                $"There is a deployment '{name}' already. Choose another name, or open that deployment and choose Edit."
+                visit.IsConsole
+                    ? T($"There is an automation '{name}' already. Choose another name, or edit that automation.")
+                    : $"There is a deployment '{name}' already. Choose another name, or open it and choose Edit."
             );
         }
     }

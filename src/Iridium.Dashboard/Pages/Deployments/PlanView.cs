@@ -19,27 +19,30 @@ internal static class PlanView
         if (isOfSettings && !plan.HasRejections)
             return $"""
                 {verdict}{backtest}
-                <details class="replayed"><summary>What changes in the code</summary>{details}{differences}</details>
+                <details class="replayed"><summary>{T("What changes in the code")}</summary>
+                  {details}{differences}</details>
                 """;
         if (!visit.IsConsole || plan.Backtest is not { TotalSubjects: > 0 })
             return $"{verdict}{details}{differences}{backtest}";
         // The backtest says in a customer's terms what the replayed calls say too.
         Html folded =
-            $"""<details class="replayed"><summary>Single runs that differ</summary>{differences}</details>""";
+            $"""<details class="replayed"><summary>{T("Single runs that differ")}</summary>{differences}</details>""";
         return $"{verdict}{backtest}{details}{When(!differences.IsEmpty, folded)}";
     }
 
     private static (Html Verdict, Html Details) Upgrade(Visit visit, DeploymentPlan plan)
     {
         if (plan.StartFailure is { } failure)
-            return (Problem(visit.Wording.OfService("The top-level code fails."), visit.Wording.Of(failure)), None);
+            return (Problem(T("The code outside the functions fails."), visit.Wording.Of(failure)), None);
         if (plan is { FromVersion: 0, HasFailures: true })
             return ($"{Verdict(plan, visit.Wording)}{Failures(visit, plan)}", None);
-        Html warnings = Rows(plan.WarningLines.Select(line => visit.Wording.OfService(line)), "Warning", "warn");
+        Html warnings = Rows(plan.WarningLines.Select(line => visit.Wording.OfService(line)), T("Warning"), "warn");
         Html items = $"{warnings}{Items(visit, plan)}";
         if (plan.FromVersion == 0)
         {
-            Html creates = $"{visit.Wording.OfService("This creates the deployment")} <code>{plan.Deployment}</code>.";
+            Html creates = visit.IsConsole
+                ? H($"This creates the automation <code>{plan.Deployment}</code>.")
+                : $"This creates the deployment <code>{plan.Deployment}</code>.";
             Html first = When(
                 plan.Backtest is null && !visit.IsConsole,
                 $" The first call to a key creates its instance."
@@ -47,10 +50,10 @@ internal static class PlanView
             return (Notice($"{creates}{first}"), $"""<ul class="plan">{items}</ul>""");
         }
         if (plan.FromVersion == plan.ToVersion)
-            return (Notice($"Version {plan.FromVersion} {visit.Wording.OfService("has this source already")}."), None);
+            return (Notice(H($"Version {plan.FromVersion} has this code already.")), None);
         Html waiting = When(
             plan.WaitingEvents > 0,
-            Row(Badge("Waiting", ""), $"{Count(plan.WaitingEvents, "event")}, for the new version")
+            Row(Badge(T("Waiting"), ""), H($"{plan.WaitingEvents:# event|# events}, for the new version"))
         );
         Html changes = $"""<ul class="plan">{items}{waiting}{Rejections(visit, plan)}</ul>""";
         return ($"{Verdict(plan, visit.Wording)}{Failures(visit, plan)}", changes);
@@ -60,58 +63,64 @@ internal static class PlanView
         Each(plan.Rejections.GroupBy(rejection => rejection.Reason).Take(MaxShown), same =>
         {
             Html first = LinkTo(visit, same.First().Program);
-            Html others = When(same.Count() > 1, $" and {same.Count() - 1} more");
+            Html all = same.Count() > 1 ? H($"{first} and {same.Count() - 1} more") : first;
             string reason = visit.Wording.OfService(same.Key);
-            return Row(Badge("Rejected", "bad"), $"""{first}{others}<pre class="error">{reason}</pre>""");
+            return Row(Badge(T("Rejected"), "bad"), $"""{all}<pre class="error">{reason}</pre>""");
         });
 
     private static Html Differences(Visit visit, DeploymentPlan plan)
     {
         if (plan.Differences.IsEmpty)
             return None;
-        string calls = visit.Wording.OfService("recent calls");
         long different = plan.FixedCalls + plan.ChangedCalls;
         Html rows = Each(plan.Differences.CountBy(difference => difference).Take(MaxShown), same =>
             Difference(visit, same.Key, same.Value)
         );
-        return $"""
-            <h3>{different:N0} of {plan.ReplayedCalls:N0} {calls} would have gone differently</h3>
-            <ul class="plan">{rows}</ul>
-            """;
+        string heading = visit.IsConsole
+            ? T($"{different:N0} of {plan.ReplayedCalls:N0} recent runs would have gone differently")
+            : Format($"{different:N0} of {plan.ReplayedCalls:N0} recent calls would have gone differently");
+        return $"""<h3>{heading}</h3><ul class="plan">{rows}</ul>""";
     }
 
     public static Html Verdict(DeploymentPlan plan, Wording wording)
     {
         int version = plan.ToVersion;
-        string tried = wording.OfService(Format($"{plan.Tried:N0} of {plan.Instances:N0} instances"));
-        Html rejected = wording.IsForConsole
-            ? (Html)$"Version {version} cannot take over the variables of {Count(plan.Rejected, "subject")}."
-            : $"{plan.Rejected:N0} of {plan.Tried:N0} copies rejected version {version}.";
-        string incomplete = $"It was tried on only {tried}, and others can still fail.";
+        bool isPlain = wording.IsForConsole;
+        string tried = Format($"{plan.Tried:N0} of {plan.Instances:N0} instances");
+        Html fine = H($"Version {version} can be deployed.");
+        string advice = T("Correct the code.");
         return plan switch
         {
-            { Rejected: > 0 } => Notice("bad", rejected, wording.OfService("Change the code, or add a migration.")),
-            { NewlyFailingCalls: > 0 } => Notice(
+            { Rejected: > 0 } when isPlain => Notice(
                 "bad",
-                $"Version {version} {wording.OfService("breaks calls")}.",
-                "Correct the code."
+                H($"Version {version} cannot take over the variables of {plan.Rejected:# subject|# subjects}."),
+                T("Change the code so that it fits them.")
             ),
+            { Rejected: > 0 } => Notice(
+                "bad",
+                $"{plan.Rejected:N0} of {plan.Tried:N0} copies rejected version {version}.",
+                "Change the code, or add a migration."
+            ),
+            { NewlyFailingCalls: > 0 } when isPlain => Notice("bad", H($"Version {version} makes runs fail."), advice),
+            { NewlyFailingCalls: > 0 } => Notice("bad", $"Version {version} breaks calls.", advice),
             // The replayed calls are only those of living instances, so their counts would contradict the backtest's.
             { Backtest.NewlyFailingRuns: > 0 and var failing } => $"""
-                <div class="notice bad"><strong>Version {version} fails on recent events.</strong>
-                  {Count(failing, "run")} would newly fail. Correct the code.</div>
+                <div class="notice bad"><strong>{T($"Version {version} fails on recent events.")}</strong>
+                  {T($"{failing:# run|# runs} would newly fail.")} {advice}</div>
                 """,
-            { HasFailures: true } => Notice("bad", $"Version {version} uses an undefined name.", "Correct the code."),
-            { Untried: > 0 } => Notice("warn", $"The plan is incomplete.", incomplete),
-            { Backtest.Failures: [_, ..] } => Notice(
+            { HasFailures: true } => Notice("bad", H($"Version {version} uses an undefined name."), advice),
+            { Untried: > 0 } => Notice(
                 "warn",
-                $"Version {version} can be deployed.",
-                "But some of its runs fail."
+                H($"The plan is incomplete."),
+                isPlain
+                    ? T("There was no time to try everything, and the rest can still fail.")
+                    : $"It was tried on only {tried}, and others can still fail."
             ),
-            { Tried: 0, Backtest.Subjects: > 0 } => Notice("good", $"Version {version} can be deployed.", ""),
-            { Tried: > 0 } when wording.IsForConsole => Notice("good", $"Version {version} can be deployed.", ""),
-            { Tried: 0 } => Parts.Notice($"There was nothing to try version {version} on."),
-            _ => Notice("good", $"Version {version} can be deployed.", $"It was tried on copies of {tried}."),
+            { Backtest.Failures: [_, ..] } => Notice("warn", fine, T("But some of its runs fail.")),
+            { Tried: 0, Backtest.Subjects: > 0 } => Notice("good", fine, ""),
+            { Tried: > 0 } when isPlain => Notice("good", fine, ""),
+            { Tried: 0 } => Parts.Notice(H($"There was nothing to try version {version} on.")),
+            _ => Notice("good", fine, $"It was tried on copies of {tried}."),
         };
 
         Html Notice(string tone, Html verdict, string detail) =>
@@ -125,8 +134,10 @@ internal static class PlanView
             return None;
         if (plan.ReplayedCalls == 0)
             return When(plan is { Tried: > 0, Backtest: null } && !wording.IsForConsole, $"No calls were replayed.");
-        return $"{wording.OfService("Recent calls")}: {plan.FixedCalls:N0} fixed, "
-            + $"{plan.NewlyFailingCalls:N0} newly failing, {plan.ChangedCalls:N0} changed.";
+        Html counts = H(
+            $"{plan.FixedCalls:N0} fixed, {plan.NewlyFailingCalls:N0} newly failing, {plan.ChangedCalls:N0} changed"
+        );
+        return wording.IsForConsole ? H($"Recent runs: {counts}.") : $"Recent calls: {counts}.";
     }
 
     private static Html Items(Visit visit, DeploymentPlan plan)
@@ -137,7 +148,10 @@ internal static class PlanView
         IEnumerable<PlanItem> shown = plan.Items.Where(item =>
             item.Kind is not (PlanItemKind.OldCode or PlanItemKind.Kept)
         );
-        Html waiting = Row(Badge("Waiting", ""), $"Runs that are already waiting finish with their earlier code.");
+        Html waiting = Row(
+            Badge(T("Waiting"), ""),
+            H($"Runs that are already waiting finish with their earlier code.")
+        );
         return $"{Each(shown, item => Item(visit, item))}{When(plan.WaitingOnOldCode > 0, waiting)}";
     }
 
@@ -145,7 +159,7 @@ internal static class PlanView
     {
         Html calls = Each(plan.NewFailures.Take(MaxShown), failure => Failure(visit, failure));
         Html names = Each(plan.UndefinedNames.Take(MaxShown), name =>
-            Row(Badge("Undefined", "bad"), $"""<pre class="error">{name}</pre>""")
+            Row(Badge(T("Undefined"), "bad"), $"""<pre class="error">{name}</pre>""")
         );
         return When(plan.HasFailures, $"""<ul class="plan">{calls}{names}</ul>""");
     }
@@ -155,7 +169,7 @@ internal static class PlanView
         Html example = $"{LinkTo(visit, failure.Program)} <code>{failure.Call}</code>";
         string error = $"{failure.Location}  {visit.Wording.Of(failure.Error)}".TrimStart();
         return Row(
-            Badge(failure.Calls == 1 ? "Fails" : $"{failure.Calls} fail", "bad"),
+            Badge(failure.Calls == 1 ? T("Fails") : T($"{failure.Calls} fail"), "bad"),
             $"""{example}<pre class="error">{error}</pre>"""
         );
     }
@@ -164,11 +178,11 @@ internal static class PlanView
         Row(
             item.Kind switch
             {
-                PlanItemKind.Changed or PlanItemKind.Migration => Badge($"{item.Kind}", "info"),
-                PlanItemKind.New => Badge("New", "good"),
-                PlanItemKind.Removed or PlanItemKind.Warning => Badge($"{item.Kind}", "warn"),
+                PlanItemKind.Changed or PlanItemKind.Migration => Badge(NameOf(item.Kind), "info"),
+                PlanItemKind.New => Badge(NameOf(item.Kind), "good"),
+                PlanItemKind.Removed or PlanItemKind.Warning => Badge(NameOf(item.Kind), "warn"),
                 PlanItemKind.OldCode => Badge("Old code", ""),
-                _ => Badge($"{item.Kind}", ""),
+                _ => Badge(NameOf(item.Kind), ""),
             },
             $"<pre>{visit.Wording.OfService(item.Text)}</pre>"
         );
@@ -178,8 +192,8 @@ internal static class PlanView
         Html outcomes = Each(visit.Wording.Of(difference.Description).Split(" -> ", 2).Index(), Outcome);
         return Row(
             difference.IsFixed
-                ? Badge(count == 1 ? "Fixed" : $"{count} fixed", "good")
-                : Badge(count == 1 ? "Differs" : $"{count} differ", "warn"),
+                ? Badge(count == 1 ? T("Fixed") : T($"{count} fixed"), "good")
+                : Badge(count == 1 ? T("Differs") : T($"{count} differ"), "warn"),
             $"{LinkTo(visit, difference.Program)} <code>{difference.Call}</code><pre>{outcomes}</pre>"
         );
     }
@@ -196,6 +210,6 @@ internal static class PlanView
     /// <summary>The link opens a new tab, so that the plan stays in view.</summary>
     private static Html LinkTo(Visit visit, string program) =>
         visit.IsConsole
-            ? (Html)$"{PlainName(program, title: "Run")}"
+            ? (Html)$"{PlainName(program, title: T("Run"))}"
             : $"""<a target="_blank" href="{visit.Link("program", ("name", program))}">{program}</a>""";
 }

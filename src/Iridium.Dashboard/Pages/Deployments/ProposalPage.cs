@@ -19,8 +19,9 @@ internal static class ProposalPage
             .Skip(skip)
             .Take(ShortPageSize + 1)
             .ToListAsync(visit.Cancellation);
-        Html rows = Each(drafts.Take(ShortPageSize), draft => $"""
-                <li><a href="{visit.Link("proposal", ("name", draft.Name))}"><strong class="clip">{draft.Name}</strong>
+        Html rows = await EachAsync(drafts.Take(ShortPageSize), async draft => $"""
+                <li><a href="{visit.Link("proposal", ("name", draft.Name))}">
+                  <strong class="clip">{await AutomationView.ReadTitleAsync(visit, draft.Name)}</strong>
                   <span class="grow muted clip">{AuthorOf(draft.Author, draft.IsByAssistant)}</span>
                   {Time(draft.SavedAt)}<span class="go">{T("Review")}</span></a></li>
                 """);
@@ -68,7 +69,7 @@ internal static class ProposalPage
         Html measured = review?.Plan is { } tried
             ? PlanView.Render(visit, tried)
             : When(review is not null, $"{Muted(T("Your role does not allow you to try this draft."))}");
-        string title = T($"Draft of {visit.Name}");
+        string title = T($"Draft of “{await AutomationView.ReadTitleAsync(visit, visit.Name)}”");
         Html content = $"""
             {TitleBar(Breadcrumb(visit, "automations", T("Automations"), title), None, actions)}{Outcome}
             {When(isStale, Notice(stale, "warn"))}
@@ -77,7 +78,7 @@ internal static class ProposalPage
               <div>{(
                 review is null ? None : $"{Abilities(review)}{Changes(review)}"
             )}{Note(draft)}{code.RenderList()}</div></div>
-            {code.Render()}
+            <div class="proposed">{code.Render()}</div>
             """;
         return Layout.Render(visit, title, "automations", content);
     }
@@ -216,7 +217,7 @@ internal static class ProposalPage
         [
             .. from setting in version?.Settings ?? []
             let label = $"{setting.Description} ({setting.Name})".TrimStart()
-            select (label, SettingsForm.TextOf(setting.Value), setting.Value.GetRawText()),
+            select (label, SettingsForm.TextOf(setting.Value, setting.Type), setting.Value.GetRawText()),
             (T("Arguments"), Listed(arguments), string.Join('\0', arguments)),
             (
                 T("Forgets its variables after"),

@@ -7,7 +7,7 @@ internal static class RollbackActions
 {
     public static async Task<Html> PlanAsync(Visit visit)
     {
-        DraftActions.RequireRead(visit, "A plan");
+        DraftActions.RequireRead(visit);
         DeploymentPlan plan = await visit
             .Client.GetDeploymentHandle(visit.Name)
             .PlanRollbackAsync(DraftActions.OptionsOf(visit), visit.Cancellation);

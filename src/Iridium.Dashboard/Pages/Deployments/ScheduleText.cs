@@ -15,6 +15,7 @@ internal static class ScheduleText
     public static string Of(TimeSpan interval) =>
         interval.TotalMinutes switch
         {
+            < 1 / 60.0 => T($"Every {Parts.Duration(interval)}"),
             1 => T("Every minute"),
             60 => T("Every hour"),
             1440 => T("Every day"),

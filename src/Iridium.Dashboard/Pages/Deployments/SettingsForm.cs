@@ -84,7 +84,7 @@ internal static partial class SettingsForm
 
     public static async Task<Html> TryAsync(Visit visit)
     {
-        DraftActions.RequireRead(visit, "A plan");
+        DraftActions.RequireRead(visit);
         DeploymentHandle handle = visit.Client.GetDeploymentHandle(visit.Name);
         Deployment current = await AutomationsPage.FindAsync(visit);
         Dictionary<string, object?> values = Read(visit, current.Settings);

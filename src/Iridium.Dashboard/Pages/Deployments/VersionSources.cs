@@ -32,9 +32,9 @@ internal sealed class VersionSources(
     {
         public string? Change =>
             Before == After ? null
-            : Before is null ? "Added"
-            : After is null ? "Removed"
-            : "Changed";
+            : Before is null ? T("Added")
+            : After is null ? T("Removed")
+            : T("Changed");
 
         public int Lines => Math.Max(new SourceLines(Before).Count, new SourceLines(After).Count);
     }
@@ -42,8 +42,8 @@ internal sealed class VersionSources(
     public Html Render() => Each(Shown, file =>
         {
             string comparison = file.Change is null
-                ? $"Unchanged from version {version - 1}"
-                : $"Changes from version {version - 1} to {version}";
+                ? T($"Unchanged from version {version - 1}")
+                : T($"Changes from version {version - 1} to {version}");
             return Card(file.Name, Source(file), When(version > 1, $"""<span class="muted">{comparison}</span>"""));
         });
 
@@ -52,7 +52,7 @@ internal sealed class VersionSources(
         if (_files.Length < 2)
             return None;
         Html rows = Each(_files.OrderBy(file => file.Change is null), FileRow);
-        return Card("Files", $"""<ul class="list files">{rows}</ul>""");
+        return Card(T("Files"), $"""<ul class="list files">{rows}</ul>""");
     }
 
     /// <remarks>
@@ -115,8 +115,8 @@ internal sealed class VersionSources(
             return $"""<div class="line {style}">{gutter}<code>{line.Text}</code></div>""";
         });
         string mapped = map.HasMarks(file.Name) ? "mapped" : "";
-        Html back = PageLink(skip > 0, "Earlier lines", Math.Max(0, skip - MaxLines));
-        Html later = PageLink(all.Skip(skip).Skip(MaxLines).Any(), "Later lines", skip + MaxLines);
+        Html back = PageLink(skip > 0, T("Earlier lines"), Math.Max(0, skip - MaxLines));
+        Html later = PageLink(all.Skip(skip).Skip(MaxLines).Any(), T("Later lines"), skip + MaxLines);
         Html pages = When(!back.IsEmpty || !later.IsEmpty, $"""<footer class="row end">{back}{later}</footer>""");
         return $"""<div class="source {mapped}" data-python tabindex="0">{lines}</div>{pages}""";
 

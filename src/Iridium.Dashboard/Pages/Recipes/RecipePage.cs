@@ -13,7 +13,7 @@ internal static class RecipePage
         {
             if (await visit.Client.GetDeploymentAsync(recipe.Name, visit.Cancellation) is not null)
                 return None;
-            string action = visit.Can(IridiumRoles.Deploy) ? "Set up" : "Details";
+            string action = visit.Can(IridiumRoles.Deploy) ? T("Set up") : T("Details");
             return $"""
                 <a class="card recipe" data-path="{recipe.Name}" href="{visit.Link("recipe", ("name", recipe.Name))}">
                   <h3>{recipe.Title}</h3><p class="muted">{recipe.Description.Split("\n\n")[0]}</p>
@@ -21,14 +21,11 @@ internal static class RecipePage
                     <span class="button small">{action}</span></div></a>
                 """;
         });
-        return When(
-            !cards.IsEmpty,
-            $"""
-            <div class="heading"><h2>Recipes</h2>
-              <p class="muted">Ready to use. Choose your settings and turn one on, without any code.</p></div>
-            <div class="recipes">{cards}</div>
-            """
+        Html heading = Heading(
+            T("Recipes"),
+            T("Ready to use. Choose your settings and turn one on, without any code.")
         );
+        return When(!cards.IsEmpty, $"""{heading}<div class="recipes">{cards}</div>""");
     }
 
     public static async Task<Html> RenderAsync(Visit visit)
@@ -38,21 +35,27 @@ internal static class RecipePage
         string install = visit.Link("install", ("name", recipe.Name), ("version", current?.Version));
         (string effect, string action) = current switch
         {
-            null => ("It handles what happens from now on. You can change it or turn it off at any time.", "Turn on"),
-            { Recipe: null } => ("This replaces your own code, which a rollback can bring back.", "Use the recipe"),
-            _ => ("This installs the recipe's latest update with these settings.", "Update"),
+            null => (
+                T("It handles what happens from now on. You can change it or turn it off at any time."),
+                T("Turn on")
+            ),
+            { Recipe: null } => (
+                T("This replaces your own code, which a rollback can bring back."),
+                T("Use the recipe")
+            ),
+            _ => (T("This installs the recipe's latest update with these settings."), T("Update")),
         };
         DeploymentSetting[] settings = [.. recipe.Settings.Select(one => WithValueOf(current, one))];
         Html form = $"""
             <form class="call settings" method="post" action="{install}">
               {Each(settings, one => LostValue(current, one))}{SettingsForm.Fields(settings)}
               <p class="muted">{effect}</p>
-              <button class="primary">{action}</button>{LinkButton(visit.Link("automations"), "Cancel")}
+              <button class="primary">{action}</button>{LinkButton(visit.Link("automations"), T("Cancel"))}
               <div class="reply" aria-live="polite"></div></form>
             """;
-        Html facts = $"""<dl class="facts">{Fact("Runs", AutomationView.Triggers(recipe.Triggers))}</dl>""";
+        Html facts = $"""<dl class="facts">{Fact(T("Runs"), AutomationView.Triggers(recipe.Triggers))}</dl>""";
         Html content = $"""
-            {TitleBar(Breadcrumb(visit, "automations", "Automations", recipe.Title), None, None)}
+            {TitleBar(Breadcrumb(visit, "automations", T("Automations"), recipe.Title), None, None)}
             <section class="card setup">{When(recipe.Description.Length > 0, $"<p>{recipe.Description}</p>")}{facts}
               {(visit.Can(IridiumRoles.Deploy) ? form : SettingsForm.Values(recipe.Settings))}</section>
             """;
@@ -66,7 +69,7 @@ internal static class RecipePage
         Deployment? current = await visit.Client.GetDeploymentAsync(recipe.Name, visit.Cancellation);
         if (current is { Recipe: null } && options.ExpectedVersion is null or 0)
             throw new DeploymentRejectedException(
-                $"You have your own automation '{recipe.Name}', which this would replace. Nothing was changed."
+                T($"You have your own automation '{recipe.Name}', which this would replace. Nothing was changed.")
             );
         // The form has shown every value, so none may carry over from the current version unseen.
         Dictionary<string, object?> values = SettingsForm.Read(visit, recipe.Settings);
@@ -100,15 +103,15 @@ internal static class RecipePage
         if (own is null || JsonElement.DeepEquals(own.Value, shown.Value))
             return None;
         return Notice(
-            $"""
-            <strong>Choose a new value for “{SettingsForm.LabelOf(shown)}”.</strong>
-              Yours is {SettingsForm.TextOf(own.Value)}, which the recipe does not offer.
-            """,
+            H(
+                $"<strong>Choose a new value for “{SettingsForm.LabelOf(shown)}”.</strong> "
+                    + $"Yours is {SettingsForm.TextOf(own.Value)}, which the recipe does not offer."
+            ),
             "warn whole"
         );
     }
 
     private static async Task<Recipe> FindAsync(Visit visit) =>
         (await visit.Client.ListRecipesAsync(visit.Cancellation)).FirstOrDefault(one => one.Name == visit.Name)
-        ?? throw Visit.NotFound($"There is no recipe '{visit.Name}'.");
+        ?? throw Visit.NotFound(T($"There is no recipe '{visit.Name}'."));
 }
