@@ -35,6 +35,9 @@ internal sealed class RunLog(ProgramRuntime runtime)
     /// <summary>The unlisted timers and sends that have started or arrived since the latest commit.</summary>
     private readonly Dictionary<long, Call> _unlisted = [];
 
+    /// <summary>The calls that were queued when the replay ended, and have not started.</summary>
+    private readonly HashSet<long> _inherited = [];
+
     /// <summary>Why other programs do not take the sends of this one, by their names.</summary>
     private readonly Dictionary<string, string> _obstacles = [];
 
@@ -139,10 +142,17 @@ internal sealed class RunLog(ProgramRuntime runtime)
             _unlisted[ProgramRun.KeyOf(call)] = call;
     }
 
+    /// <summary>Notes the calls that the replay has left in the queue.</summary>
+    /// <remarks>
+    /// A start is no record. So an earlier activation can have listed any of them as running, and it would stay so.
+    /// </remarks>
+    public void InheritQueue() =>
+        _inherited.UnionWith(runtime.Inbox.Queued.Where(call => call.Event is null).Select(ProgramRun.KeyOf));
+
     /// <summary>Notes that an accepted call will never start.</summary>
     public void Drop(Call call, CallResult result)
     {
-        if (!runtime.IsLive || !IsSend(call))
+        if (!runtime.IsLive || !(_inherited.Remove(ProgramRun.KeyOf(call)) || IsSend(call)))
             return;
         _unlisted.Remove(ProgramRun.KeyOf(call));
         Put(End(runtime, DescribeQueued(call), call, result));
@@ -152,7 +162,7 @@ internal sealed class RunLog(ProgramRuntime runtime)
     {
         long key = ProgramRun.KeyOf(call);
         bool hasRow = call.Event is not null || call.Run != 0 || (IsSend(call) && !_unlisted.ContainsKey(key));
-        bool isListed = ListsAll || hasRow || !runtime.IsLive;
+        bool isListed = _inherited.Remove(key) || ListsAll || hasRow || !runtime.IsLive;
         _started[key] = (runtime.Output.PrintedEnd, isListed);
         if (call.Run != 0)
             _changed.Remove(key);

@@ -144,6 +144,7 @@ internal sealed class HostedProgram
         _runtime.Host.Running.UnionWith(_inputs.OfType<StepInput.HostCallCompleted>().Select(call => call.Number));
         // An outcome keeps its time, or a timeout that has passed during the wait for a worker would overtake it.
         DateTimeOffset now = _inputs.Min(input => input.At) ?? step.Now;
+        _observer.Runs.InheritQueue();
         _runtime.Activate(now, step.SkipsCall);
         ApplySettings(step);
         foreach (StepInput input in _inputs)
