@@ -221,6 +221,9 @@ internal static class PlacementPolicy
         string alias = view.Self.Profile.Alias;
         if (!needs.AreMet && request.Body is MoveTo move && move.Node == alias)
             return Fail(FailureKind.Rejected, $"Node {alias} cannot serve the host calls of '{request.Program}'.");
+        // Each activation would end for this request, and the next would be placed here again.
+        if (request.Body is MoveTo overtaken && needs.PreferredNode is { } later && later != overtaken.Node)
+            return Fail(FailureKind.Rejected, $"A later move has sent '{request.Program}' to node {later}.");
         Peer[] hosts = [.. view.Hosts.Where(peer => IsCandidate(peer, request, needs))];
         if (hosts.Length == 0)
             hosts = [.. view.Hosts.Where(peer => peer.Profile.Id == request.Declined?.Fallback)];

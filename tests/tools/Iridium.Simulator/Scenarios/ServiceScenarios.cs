@@ -119,6 +119,7 @@ internal static class ServiceScenarios
             Configure = options => options.Limits.CallTimeout = TimeSpan.FromSeconds(30),
         },
         new("skip-call", SkipCallAsync, "1|ProgramFaulted|None|a b|poison b"),
+        new("crossing-moves", CrossMovesAsync, "True|1") { IsDisturbed = false },
         new("link-of-predecessor", UseLinkOfPredecessorAsync, "1|False|new")
         {
             Configure = options => options.Node.PassivateAfter = TimeSpan.FromMilliseconds(1),
@@ -288,6 +289,15 @@ internal static class ServiceScenarios
         await run.SleepAsync(1);
         bool isAccepted = await LinkWorkload.UseAsync(run.World.Nodes[0], url, "ada");
         return [added, $"{isAccepted}", await ledger.CallAsync("state")];
+    }
+
+    /// <summary>A move that a later one has overtaken ends, and does not restart the program until it times out.</summary>
+    private static async Task<string[]> CrossMovesAsync(ScenarioRun run)
+    {
+        ScenarioProgram ledger = await run.StartAsync("ledger", Ledger);
+        Task moves = Task.WhenAll(ledger.Handle.MoveAsync("node1"), ledger.Handle.MoveAsync("node2"));
+        await run.SleepAsync(3);
+        return [$"{moves.IsCompleted}", await ledger.CallAsync("add", "a")];
     }
 
     /// <summary>Skipping fails only the call that crashes its nodes.</summary>
