@@ -324,7 +324,7 @@ internal sealed class Deployer(
         ImageSummary summary = await ExamineAsync(blob).ConfigureAwait(false);
         StoredVersion? previous = current is null
             ? null
-            : await LoadPreviousAsync(current, image, summary).ConfigureAwait(false);
+            : await LoadPreviousAsync(current, image, summary, warnings).ConfigureAwait(false);
         model ??= previous?.Template ?? new Template { Kind = (int)ProgramKind.Service };
         Template? chooser = rolledBackTo > 0 ? model : previous?.Template;
         TenantTools tools = await node.ToolsOfAsync(tenant, name).ConfigureAwait(false);
@@ -419,7 +419,8 @@ internal sealed class Deployer(
     private async Task<StoredVersion> LoadPreviousAsync(
         DeploymentRecord latest,
         ProgramImage image,
-        ImageSummary summary
+        ImageSummary summary,
+        IEnumerable<StoredWarning> warnings
     )
     {
         var original = Template.For(summary, Template.HashOf(image.Bytes.Span), image.File, ProgramKind.Service);
@@ -427,6 +428,8 @@ internal sealed class Deployer(
         original.Version = latest.Version;
         original.Prunes = options.Prune;
         original.Arguments.AddRange(options.Arguments ?? []);
+        original.Warnings.AddRange(warnings);
+        original.Grants = options.Grants?.ToStored() ?? "";
         Blob? repaired = new(original.Image, image.Bytes);
         bool isDamaged = await IsDamagedAsync(latest.Template).ConfigureAwait(false);
         bool needsRepair = isDamaged || await IsDamagedAsync(latest.Image).ConfigureAwait(false);
