@@ -8,11 +8,12 @@ public sealed class WebhookOptions
 {
     /// <summary>
     /// The sender's scheme: <c>standard</c>, <c>github</c>, <c>stripe</c>, <c>slack</c>, <c>shopify</c>, <c>twilio</c>,
-    /// <c>gitlab</c>, <c>meta</c>, <c>microsoft-graph</c>, <c>hmac</c> or <c>none</c>.
+    /// <c>gitlab</c>, <c>meta</c>, <c>microsoft-graph</c>, <c>zoom</c>, <c>asana</c>, <c>monday</c>,
+    /// <c>monday-board</c>, <c>trello</c>, <c>hmac</c> or <c>none</c>.
     /// </summary>
     public required string Verify { get; init; }
 
-    /// <summary>The signing key, or two during a rotation. The scheme <c>none</c> takes none.</summary>
+    /// <summary>The signing key, or two during a rotation. <c>none</c> and <c>monday-board</c> take none.</summary>
     public IReadOnlyList<string>? Keys { get; init; }
 
     /// <summary>For <c>meta</c>: the text with which Meta confirms the URL.</summary>
@@ -41,7 +42,7 @@ public sealed record WebhookDescription
     public required string Name { get; init; }
 
     /// <summary>
-    /// Where its sender delivers. With the scheme <c>none</c> it is a credential, which the HTTP API shows only to the
+    /// Where its sender delivers. Without a key it is a credential, which the HTTP API shows only to the
     /// role <c>deploy</c>. In C#, it is <see langword="null"/> if the node does not know the address of its HTTP API;
     /// see <see cref="NodeOptions.PublicUrl"/>.
     /// </summary>
@@ -56,7 +57,7 @@ public sealed record WebhookDescription
     /// <summary>What precedes each signature in that header, if anything does.</summary>
     public string? Prefix { get; init; }
 
-    /// <summary>How the signature is written: <c>hex</c> or <c>base64</c>.</summary>
+    /// <summary>How the signature is written: <c>hex</c>, <c>base64</c> or <c>base64url</c>.</summary>
     public string? Encoding { get; init; }
 
     /// <summary>The signature's hash function, such as <c>sha256</c>.</summary>

@@ -152,7 +152,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     ) =>
         [
             .. from one in await context.Webhooks.ListAsync(tenant, cancellationToken).ConfigureAwait(false)
-            let isShown = showsCredentials || one.Webhook.Scheme.Verify != "none"
+            let isShown = showsCredentials || !one.Webhook.Sender.IsUnsigned
             select one.Webhook.Describe(isShown ? api : null, one.Activity),
         ];
 

@@ -129,6 +129,8 @@ internal sealed class EndpointServer(WebApplication application) : IAsyncDisposa
         builder.Services.Configure<KestrelServerOptions>(options =>
         {
             options.AddServerHeader = false;
+            // This encoding replaces a bad byte. Kestrel's own would reject a delivery for one header in Latin-1.
+            options.RequestHeaderEncodingSelector = _ => System.Text.Encoding.UTF8;
             options.Limits.MaxRequestBufferSize = ReadBufferBytes;
             options.Limits.MaxRequestHeadersTotalSize = ReadBufferBytes / 2;
             options.Limits.RequestHeadersTimeout = HeadersTimeout;

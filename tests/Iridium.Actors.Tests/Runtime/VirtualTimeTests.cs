@@ -241,7 +241,8 @@ public sealed class VirtualTimeTests
                 assert form(b"n%E4me=%80+\xf6", kind + '; Charset="Windows-1252"') == {"näme": "€ ö"}
                 assert form(b"a=%F6&_charset_=latin1", kind)["a"] == "ö"
                 with pytest.raises(ValueError, match="'a' is not valid utf-8"): form(b"a=%F6", kind)
-                with pytest.raises(ValueError, match="unknown charset"): form(b"a=1", kind + "; charset=runes")
+                assert form(b"a=%C3%B6", kind + "; charset=utf8mb4")["a"] == "ö"
+                with pytest.raises(ValueError, match="'a' is not valid utf-8"): form(b"a=%F6", kind + "; charset=runes")
             def test_multipart():
                 kind, start = 'Multipart/Form-Data; boundary="x;y"', b"\r\n--x;y\r\nContent-Disposition: form-data; "
                 body = start.join([

@@ -1,3 +1,5 @@
+using System.Buffers.Text;
+using System.Security.Cryptography;
 using System.Text;
 using Iridium.Actors.Features.Webhooks;
 
@@ -134,6 +136,59 @@ public sealed class WebhookSchemeTests
     }
 
     [Fact]
+    public void Zoom_gets_its_token_signed_with_the_key_that_it_uses_and_a_stranger_nothing()
+    {
+        const string Challenge = """{"payload": {"plainToken": "abc"}, "event": "endpoint.url_validation"}""";
+        const string OfChallenge = "ef9b08241097e78fe41cf722133d8abc5d06de73409784ed7b2d87f2fef94a35";
+        const string OfHello = "ad3c550b65e02c4dc6aa8db42f91635511925589d47ddfa0027d98426e1eadbc";
+        const string OfToken = "9c196e32dc0175f86f4b1cb89289d6619de6bee699e4c378e68309ed97a1a6ab";
+
+        Assert.Equal(
+            $$"""answer: {"plainToken":"abc","encryptedToken":"{{OfToken}}"}""",
+            Deliver(Challenge, OfChallenge)
+        );
+        Assert.Null(Deliver(Challenge, OfHello));
+        Assert.Equal(HashOfHello, Deliver("Hello, World!", OfHello));
+        Assert.Null(Deliver("Hello, World!", OfHello, later: 300));
+
+        static string? Deliver(string body, string signature, int later = 0) =>
+            Verify(
+                new("zoom"),
+                "key",
+                body,
+                later,
+                ("x-zm-request-timestamp", $"{SignedAt}"),
+                ("x-zm-signature", $"v0={signature}")
+            );
+    }
+
+    [Theory]
+    [InlineData("asana", "x-hook-signature", "7f424e2d0ff6bd5dec626e0102755bafec91c3510f19739a4eaec8f3bc3a01a4")]
+    [InlineData("trello", "x-trello-webhook", "YSAJdQlZ5eP4iukZ5O7bRaByIR4=")]
+    public void Asana_signs_its_body_and_Trello_also_the_URL(string scheme, string header, string signature)
+    {
+        Assert.Equal(HashOfHello, Verify(new(scheme), "key", "Hello, World!", 0, (header, signature)));
+        Assert.Null(Verify(new(scheme), "key", "Hello, World?", 0, (header, signature)));
+    }
+
+    [Theory]
+    [InlineData(true, """{"aud": "https://proxy.example/hook?a=1", "exp": 1614265031}""")]
+    [InlineData(true, """{"dat": {}}""", "key", "Bearer ")]
+    [InlineData(false, "{}", "another")]
+    [InlineData(false, """{"exp": 1614265030}""")]
+    [InlineData(false, """{"exp": "never"}""")]
+    [InlineData(false, """{"aud": "https://example.com/other"}""")]
+    [InlineData(false, "[")]
+    public void Monday_signs_a_token_for_one_URL(bool isValid, string claims, string key = "key", string start = "")
+    {
+        string signed = $"eyJhbGciOiJIUzI1NiJ9.{Base64Url.EncodeToString(Encoding.UTF8.GetBytes(claims))}";
+        byte[] hash = HMACSHA256.HashData(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(signed));
+        (string, string) header = ("authorization", $"{start}{signed}.{Base64Url.EncodeToString(hash)}");
+
+        Assert.Equal(isValid ? HashOfHello : null, Verify(new("monday"), "key", "Hello, World!", 0, header));
+    }
+
+    [Fact]
     public void A_replay_to_Twilio_has_the_same_id_however_its_form_is_written()
     {
         string? id = Deliver("To=%2B1&Body=a+b");
@@ -216,7 +271,7 @@ public sealed class WebhookSchemeTests
         );
         var sender = WebhookSender.Of(scheme);
         if (sender.Handshake(check) is { } answer)
-            return $"answer: {answer}";
+            return $"answer: {answer.Text}";
         return check.FindFault() is null ? sender.IdOf(check.Request) : null;
     }
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Tests.Client;
@@ -29,7 +30,10 @@ public sealed class WebhookCommandTests : IAsyncLifetime
             "--algorithm=sha1",
         ]);
         Assert.Matches($"^{Outside}/api/hooks/iru_[0-9a-f]{{40}}$", url);
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var http = new HttpClient(
+            new SocketsHttpHandler { UseProxy = false, RequestHeaderEncodingSelector = (_, _) => Encoding.Latin1 }
+        );
+        http.DefaultRequestHeaders.Add("X-Shop", "Café");
 
         Assert.Equal(HttpStatusCode.Unauthorized, await DeliverAsync("Hello, World?"));
         Assert.Equal(HttpStatusCode.Accepted, await DeliverAsync("Hello, World!"));

@@ -24,6 +24,7 @@ public sealed class CustomerTextTests(BillingHost host) : IClassFixture<BillingH
         |Days until the reminder|Smallest amount to chase|Tone of the mail|Send a morning digest|Who gets it
         |Mails your team on each working day|Keep it brief|An invoice, with its customer and its total
         |GitHub|GitLab|Microsoft Graph|Stripe|Slack|Shopify|Meta|Twilio|X-Api-Token|X-Signature|Token {value}
+        |Zoom|Asana|Trello
         |/bot{value}|/v1/contacts|https://example.com/token|token|hex|sha256|crm|payments|bank|ada|pseudo
         |\S+\.(py|com)(:\d+)?|friendly|firm|reminders|receipts|careless|orders|fresh|\S*invoice[-.]\w+|\([ROC]\)
         |DAYS|fees|Name|Ada|Address|Days|Fee|Rate|Time|Zone|https://|UTC|[A-Z]\w+(/[A-Z][\w-]+)+

@@ -196,7 +196,7 @@ internal sealed class IridiumWebhooks(ClientContext context)
         WebhookSender sender = webhook.Sender;
         var check = new WebhookCheck(webhook.Scheme, secrets, request, url, now);
         if (sender.Handshake(check) is { } answer)
-            return new WebhookReply(200, answer);
+            return answer;
         if (check.FindFault() is { } fault)
         {
             NoteRejection(webhook, fault);

@@ -40,9 +40,9 @@ internal sealed record ReceivedRequest(
     public IEnumerable<(string Name, string Value)>? Form() =>
         Body.Span.Count((byte)'&') < MaxFields ? FieldsOf(Encoding.UTF8.GetString(Body.Span)) : null;
 
-    /// <summary>Returns a string at the top level of a JSON body; null if there is none.</summary>
+    /// <summary>Returns the string that some keys lead to in a JSON body; null if there is none.</summary>
     /// <remarks>It skips all other values, which takes linear time and no memory.</remarks>
-    public string? JsonText(string name)
+    public string? JsonText(params ReadOnlySpan<string> path)
     {
         var reader = new Utf8JsonReader(Body.Span);
         try
@@ -50,9 +50,12 @@ internal sealed record ReceivedRequest(
             reader.Read();
             while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
             {
-                if (reader.ValueTextEquals(name))
-                    return reader.Read() ? reader.GetString() : null;
-                reader.Skip();
+                if (!reader.ValueTextEquals(path[0]))
+                    reader.Skip();
+                else if (reader.Read() && path.Length > 1 && reader.TokenType == JsonTokenType.StartObject)
+                    path = path[1..];
+                else
+                    return path.Length == 1 ? reader.GetString() : null;
             }
         }
         catch (Exception invalid) when (invalid is JsonException or InvalidOperationException) { }

@@ -1,7 +1,10 @@
+using System.Buffers.Text;
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using Iridium.Actors.Features.Secrets;
 
 namespace Iridium.Actors.Features.Webhooks;
@@ -9,7 +12,7 @@ namespace Iridium.Actors.Features.Webhooks;
 /// <summary>What a webhook shares with its sender. It is not a record, so that no <c>ToString</c> shows it.</summary>
 internal sealed class WebhookSecrets(IReadOnlyList<string> keys, string? verifyToken = null)
 {
-    /// <summary>One key, two during a rotation, or none for the scheme <c>none</c>.</summary>
+    /// <summary>One key, two during a rotation, or none if the sender does not sign.</summary>
     public IReadOnlyList<string> Keys => keys;
 
     /// <summary>Null unless the sender <see cref="WebhookSender.HasVerifyToken"/>.</summary>
@@ -26,7 +29,7 @@ internal sealed class WebhookSecrets(IReadOnlyList<string> keys, string? verifyT
     public string ToText() => string.Join('\n', keys) + (verifyToken is null ? "" : $"\t{verifyToken}");
 }
 
-/// <summary>Checks whether one request comes from a webhook's sender. It is pure.</summary>
+/// <summary>Checks whether one request comes from a webhook's sender. It has no effects.</summary>
 /// <remarks>
 /// A <see cref="WebhookSender"/> chooses one of the methods whose names start with <c>Of</c>. Each is named after what
 /// proves the request, and has the result of <see cref="FindFault"/>.
@@ -46,6 +49,9 @@ internal sealed class WebhookCheck(
     private const string BodyHashParameter = "bodySHA256";
 
     private readonly WebhookSender _sender = WebhookSender.Of(scheme);
+
+    /// <summary>Which of two keys the sender has signed with.</summary>
+    private string? _matchedKey;
 
     public ReceivedRequest Request => request;
 
@@ -95,7 +101,7 @@ internal sealed class WebhookCheck(
 
     public string? OfVersionTimeAndBody()
     {
-        string? time = request.Header("x-slack-request-timestamp");
+        string? time = request.Header(scheme.Header!.Replace("-Signature", "-Request-Timestamp"));
         return FindMismatch($"v0:{time}:", request.Body.Span) ?? FindStaleness(time);
     }
 
@@ -122,6 +128,41 @@ internal sealed class WebhookCheck(
             ? null
             : $"{withPort} The URL is signed too, and the node's public URL starts with {origin}.";
     }
+
+    public string? OfBodyAndUrl()
+    {
+        byte[] address = Encoding.UTF8.GetBytes(request.Query.Length > 0 ? $"{url}?{request.Query}" : url);
+        return FindMismatch("", [.. request.Body.Span, .. address]) is { } fault
+            ? $"{fault} The URL is signed too, so the node's public URL must be the one that the sender has."
+            : null;
+    }
+
+    /// <summary>A JSON Web Token is signed, and not the body. Its own choice of an algorithm does not count.</summary>
+    public string? OfToken()
+    {
+        if (Header?.Split(' ')[^1].Split('.') is not [var head, var payload, var signature])
+            return $"The header {scheme.Header} was missing, or had no JSON Web Token.";
+        if (FindKey([signature], $"{head}.{payload}", []) is null)
+            return "The token matched no key.";
+        try
+        {
+            JsonNode? claims = JsonNode.Parse(Base64Url.DecodeFromChars(payload));
+            if ((double?)claims?["exp"] <= now.ToUnixTimeSeconds() - ToleranceSeconds)
+                return "The token had expired five minutes ago or more.";
+            // An app's key also signs the tokens for its other URLs. A proxy changes all of ours but its end.
+            return $"{claims?["aud"]}" is [_, ..] audience && !audience.Contains(url[url.LastIndexOf('/')..])
+                ? "The token was for another URL."
+                : null;
+        }
+        catch (Exception invalid)
+            when (invalid is JsonException or FormatException or InvalidOperationException or ArgumentException)
+        {
+            return "The token's claims were malformed.";
+        }
+    }
+
+    /// <summary>Signs a text with the key that <see cref="FindFault"/> has found in use.</summary>
+    public string SignAsSender(string text) => Sign(_matchedKey!, text, [], algorithm: null);
 
     public string? OfKeyInHeader() =>
         IsKey(Header) ? null : $"The header {scheme.Header} was missing, or matched no key.";
@@ -155,16 +196,29 @@ internal sealed class WebhookCheck(
         string[] signatures = [.. PartsAfter(scheme.Prefix ?? "", separator)];
         if (signatures.Length == 0)
             return $"The header {scheme.Header} was missing, or had no signature.";
-        var name = new HashAlgorithmName((algorithm ?? scheme.Algorithm!).ToUpperInvariant());
-        bool isHex = scheme.Encoding == "hex";
-        bool isValid = false;
+        return FindKey(signatures, start, rest, algorithm) is null ? "The signature matched no key." : null;
+    }
+
+    private string? FindKey(string[] signatures, string start, ReadOnlySpan<byte> rest, string? algorithm = null)
+    {
         foreach (string key in secrets.Keys)
         {
-            byte[] hash = RequestSigner.Hash(name, _sender.KeyBytes(key), start, rest);
-            string expected = isHex ? Convert.ToHexStringLower(hash) : Convert.ToBase64String(hash);
-            foreach (string signature in signatures)
-                isValid |= AreEqual(expected, isHex ? signature.ToLowerInvariant() : signature);
+            string expected = Sign(key, start, rest, algorithm);
+            if (signatures.Any(one => AreEqual(expected, scheme.Encoding == "hex" ? one.ToLowerInvariant() : one)))
+                return _matchedKey = key;
         }
-        return isValid ? null : "The signature matched no key.";
+        return null;
+    }
+
+    private string Sign(string key, string start, ReadOnlySpan<byte> rest, string? algorithm)
+    {
+        var name = new HashAlgorithmName((algorithm ?? scheme.Algorithm!).ToUpperInvariant());
+        byte[] hash = RequestSigner.Hash(name, _sender.KeyBytes(key), start, rest);
+        return scheme.Encoding switch
+        {
+            "hex" => Convert.ToHexStringLower(hash),
+            "base64" => Convert.ToBase64String(hash),
+            _ => Base64Url.EncodeToString(hash),
+        };
     }
 }

@@ -27,6 +27,8 @@ internal record WebhookScheme(
 
     public static string[] All => [.. WebhookSender.All.Select(sender => sender.Preset.Verify)];
 
+    public static string[] Signed => [.. from one in WebhookSender.All where !one.IsUnsigned select one.Preset.Verify];
+
     /// <summary>Validates the settings, and returns them with those of their preset and the defaults.</summary>
     /// <remarks>No message shows an argument, because a caller can pass a key in the wrong place.</remarks>
     public WebhookScheme Complete(WebhookSecrets secrets)
@@ -37,8 +39,8 @@ internal record WebhookScheme(
         string? setting = Header ?? Prefix ?? Encoding ?? Algorithm ?? TimestampPrefix;
         Require(Verify == "hmac" || setting is null, "Only the scheme hmac takes further settings.");
         Require(
-            Verify == "none" ? keys.Count == 0 : keys.Count is 1 or 2,
-            "A webhook needs one signing key, or two during a rotation. With the scheme none, it takes no key."
+            sender.IsUnsigned ? keys.Count == 0 : keys.Count is 1 or 2,
+            "A webhook needs one signing key, or two during a rotation. With none or monday-board, it takes no key."
         );
         string form = $"must be 1 to {MaxKeyLength:N0} characters, without a line break or a space at either end.";
         Require(keys.All(IsKey), $"A key {form}");

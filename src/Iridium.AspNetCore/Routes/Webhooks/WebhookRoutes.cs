@@ -37,6 +37,10 @@ internal sealed class WebhookRoutes(IServiceProvider services)
             (Get("confirmWebhook", $"{Inbox}/{{secret}}", IridiumRoles.None) with { Identify = IdentifyAsync })
                 .WithSummary("Answers the handshake of the scheme meta with its challenge, as plain text.")
                 .Writes(ConfirmAsync),
+            new ApiRoute("checkWebhook", "HEAD", $"{Inbox}/{{secret}}", IridiumRoles.None) { Identify = IdentifyAsync }
+                .WithSummary("Answers the handshake of the scheme trello.")
+                .AsTraffic()
+                .Writes(ConfirmAsync),
             .. ((string[])["Post", "Put", "Patch"]).Select(DeliveryBy),
         ];
 
@@ -96,7 +100,7 @@ internal sealed class WebhookRoutes(IServiceProvider services)
     /// <summary>A crawler or the preview of a link sends GET too, and must not count as a delivery.</summary>
     private Task ConfirmAsync(ApiRequest request)
     {
-        if (((Sender)request.Guest!).Webhook.Sender.HasVerifyToken)
+        if (((Sender)request.Guest!).Webhook.Sender.HandshakeMethod == request.Context.Request.Method)
             return ReceiveAsync(request);
         request.Context.Response.Headers.Allow = "POST, PUT, PATCH";
         throw new ApiProblem(405, "method-not-allowed", "This webhook takes POST, PUT and PATCH requests.");
@@ -106,6 +110,8 @@ internal sealed class WebhookRoutes(IServiceProvider services)
     {
         WebhookReply reply = await DeliverAsync(request);
         request.Context.Response.StatusCode = reply.Status;
+        if (reply.Header is var (name, value))
+            request.Context.Response.Headers[name] = value;
         if (reply.Text is null)
             await request.WriteAsync(new Published(reply.EventId!));
         else

@@ -31,10 +31,9 @@ internal static class WebhooksView
         var options = new WebhookOptions
         {
             Verify = verify,
-            Keys =
-                verify == "none"
-                    ? []
-                    : [.. new[] { visit.Optional("signing"), visit.Optional("previous") }.OfType<string>()],
+            Keys = !WebhookScheme.Signed.Contains(verify)
+                ? []
+                : [.. new[] { visit.Optional("signing"), visit.Optional("previous") }.OfType<string>()],
             VerifyToken = FieldOf("meta", "token"),
             Header = FieldOf("hmac", "header"),
             Prefix = FieldOf("hmac", "prefix"),
@@ -79,6 +78,8 @@ internal static class WebhooksView
             "microsoft-graph" => "Microsoft Graph",
             "hmac" => T("Another, with an HMAC signature"),
             "none" => T("Anyone who knows the address"),
+            "monday" => T("monday.com (app)"),
+            "monday-board" => T("monday.com (board)"),
             _ => char.ToUpperInvariant(scheme[0]) + scheme[1..],
         };
 
@@ -115,7 +116,7 @@ internal static class WebhooksView
         );
         return $"""
             <li class="webhook" data-path="{name}"><div class="row"><strong>{name}</strong>
-              {Badge(NameOf(webhook.Verify), webhook.Verify == "none" ? "warn" : "info")}
+              {Badge(NameOf(webhook.Verify), WebhookScheme.Signed.Contains(webhook.Verify) ? "info" : "warn")}
               <div class="row end grow">{buttons}</div></div>
               {address}
               <dl class="facts">{Fact(T("Event"), RunView.TypeOf(type))}
@@ -128,7 +129,7 @@ internal static class WebhooksView
 
     private static Html Form(Visit visit, WebhookDescription? changed)
     {
-        string signed = string.Join(' ', WebhookScheme.All.Except(["none"]));
+        string signed = string.Join(' ', WebhookScheme.Signed);
         WebhookDescription? hmac = changed is { Verify: "hmac" } ? changed : null;
         Html previous = When(
             changed is not null,

@@ -32,7 +32,7 @@ internal static class WebhookCommands
                 [name, verify, header, prefix, encoding, algorithm, time, token, file],
                 async session =>
                 {
-                    bool hasKeys = session.Get(verify) != "none" || session.Get(file) is not null;
+                    bool hasKeys = WebhookScheme.Signed.Contains(session.Get(verify)) || session.Get(file) is not null;
                     string keys = hasKeys ? await SecretCommands.ReadValueAsync(session.Get(file), session) : "";
                     const StringSplitOptions Lines =
                         StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries;

@@ -51,8 +51,8 @@ def _collect(fields, charset):
 def _decode(data, charset, field):
     try:
         return data.decode(charset)
-    except LookupError:
-        raise ValueError(f"the field {field!r} has the unknown charset {charset!r}; its bytes are in `body`") from None
+    except LookupError:                        # a sender's name for UTF-8, such as utf8mb4
+        return _decode(data, "utf-8", field)
     except UnicodeError:
         raise ValueError(f"the field {field!r} is not valid {charset}; have the sender declare its charset") from None
 

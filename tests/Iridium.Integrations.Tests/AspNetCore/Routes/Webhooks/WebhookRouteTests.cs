@@ -152,6 +152,29 @@ public sealed class WebhookRouteTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Asana_Trello_and_monday_can_register_a_url_and_gain_nothing_by_it()
+    {
+        string path = await CreateAsync($$"""{"verify": "asana", "keys": ["another"]}""");
+        Reply echo = (await _app.SendAsync($"POST {path}", "", $"X-Hook-Secret: {Key}")).Is(200);
+        Assert.Equal([Key], echo.Headers.GetValues("X-Hook-Secret"));
+        string signature = Sign("1").Replace("X-Hub-Signature-256: sha256=", "X-Hook-Signature: ");
+        (await _app.SendAsync($"POST {path}", "1", signature)).Is(401);
+        Assert.Equal(405, (await _app.SendAsync($"HEAD {path}")).Status);
+
+        await CreateAsync($$"""{"verify": "trello", "keys": ["{{Key}}"]}""");
+        (await _app.SendAsync($"HEAD {path}")).Is(200);
+        (await _app.SendAsync($"GET {path}")).Is(405);
+
+        await CreateAsync("""{"verify": "monday-board"}""");
+        Assert.Equal("<a>", (await _app.SendAsync($"POST {path}", """{"challenge": "<a>"}""")).Is(200)["challenge"]);
+        (await _app.SendAsync($"POST {path}", """{"event": {"challenge": "b"}}""")).Is(200);
+
+        Reply described = await _app.SendAsync("GET /webhooks/code", null, await TokenAsync(IridiumRoles.Read, "acme"));
+        Assert.Contains("""{"accepted":1,"duplicates":0,"rejected":1,""", described.Text);
+        Assert.Equal("", described["url"]);
+    }
+
+    [Fact]
     public async Task Settings_that_would_not_verify_are_rejected()
     {
         (string Body, string Detail)[] cases =
