@@ -51,13 +51,15 @@ internal sealed class ConnectionReader(ModuleIndex index)
                 or "httpx"
                 or "httpx.Client()"
                 or "httpx.AsyncClient()"
+                or "urllib3"
+                or "urllib3.PoolManager()"
                 or "iridium.http";
         return origin[(dot + 1)..] switch
         {
             _ when origin is "urllib.request.urlopen" or "urllib.request.Request" => 0,
             _ when !isOfHttp => null,
-            "Session" or "Client" or "AsyncClient" => -1,
-            "request" or "stream" => 1,
+            "Session" or "Client" or "AsyncClient" or "PoolManager" => -1,
+            "request" or "stream" or "urlopen" => 1,
             var name => Methods.Contains(name) ? 0 : null,
         };
     }

@@ -10,10 +10,6 @@ internal sealed class HookCheck(ModuleIndex index, HostDeclarations host, IReadO
     /// <summary>What to do instead. A use that only a run reveals gets the same advice.</summary>
     public const string Advice = "a hook only computes and reads, so do that in a function with @on";
 
-    private static readonly HashSet<string> Clients = ["iridium.http", "requests", "httpx"];
-
-    private static readonly HashSet<string> Methods = [.. "get post put patch delete head options request".Split(' ')];
-
     /// <param name="origin">The qualified name of what is called, if that is known.</param>
     /// <param name="hook">One that can reach the call.</param>
     public void Check(Expression.Call call, string? origin, Handler hook)
@@ -56,14 +52,9 @@ internal sealed class HookCheck(ModuleIndex index, HostDeclarations host, IReadO
             "iridium.send" or "iridium.schedule" => "send a call",
             "iridium.instance" or "iridium.start" or "iridium.end" or "iridium.watch" => "use other programs",
             "iridium.link" => "create a link",
-            _ when IsHttp(origin) => "make an HTTP request",
+            _ when origin != "urllib.request.Request" && ConnectionReader.UrlPositionOf(origin) >= 0 =>
+                "make an HTTP request",
             _ when writing.Contains(origin) => $"call {origin}(), which is not read-only",
             _ => null,
         };
-
-    private static bool IsHttp(string origin) =>
-        origin == "urllib.request.urlopen"
-        || origin.LastIndexOf('.') is > 0 and var dot
-            && Clients.Contains(origin[..dot])
-            && Methods.Contains(origin[(dot + 1)..]);
 }

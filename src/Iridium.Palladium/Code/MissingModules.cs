@@ -8,7 +8,7 @@ internal static class MissingModules
     private const string Network =
         "programs have no sockets; send HTTP requests with requests or httpx, or use a host function";
     private const string HttpClients =
-        "Iridium has its own requests and httpx, which lack it, and of urllib3 only Retry; the node handles "
+        "Iridium has its own requests, httpx and urllib3, which lack it; the node handles "
         + "connections, proxies and TLS, and always verifies certificates";
     private const string Files = "it is not available; use open, pathlib, shutil or zipfile";
     private const string Processes = "processes are not available to programs; use a host function to start one";

@@ -142,11 +142,12 @@ internal sealed class UnsupportedApiCheck(
 
     /// <summary>Detects what only the node decides about an HTTP request. A variable can hold the default.</summary>
     private static bool ConfiguresConnection(Argument argument) =>
-        argument.Name is "verify" or "cert" or "proxy" or "proxies"
-        && argument.Value
-            is Expression.Constant { Value: false or string }
-                or Expression.Tuple
-                or Expression.Dict { Items.Length: > 0 };
+        argument.Name is "verify" or "cert" or "proxy" or "proxies" or "ca_certs" or "cert_file"
+            && argument.Value
+                is Expression.Constant { Value: false or string }
+                    or Expression.Tuple
+                    or Expression.Dict { Items.Length: > 0 }
+        || argument is { Name: "cert_reqs", Value: Expression.Constant { Value: "CERT_NONE" or "NONE" } };
 
     /// <summary>Detects keywords that are accepted only with a value that has no effect.</summary>
     private static bool IsMissingValue(string function, Argument argument) =>

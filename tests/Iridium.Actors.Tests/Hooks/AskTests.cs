@@ -33,7 +33,7 @@ public sealed class AskTests : HookTest
     [InlineData("[time.sleep][0](1)", "cannot wait; a hook only computes and reads")]
     [InlineData("[publish][0]('x')", "cannot publish an event")]
     [InlineData("[notify][0]('x')", "cannot call host.notify(), which is not read-only")]
-    [InlineData("import requests; requests.Session().get('https://example.com')", "cannot make an HTTP request")]
+    [InlineData("import requests; [requests.get][0]('https://example.com')", "cannot make an HTTP request")]
     [InlineData("asyncio.run([asyncio.sleep][0](5))", "cannot wait")]
     public async Task A_fault_of_the_script_is_a_failure_in_the_result_and_in_its_run(string body, string reason)
     {
@@ -53,6 +53,8 @@ public sealed class AskTests : HookTest
     [InlineData("time.sleep(1)", "check() answers a hook, so it cannot wait")]
     [InlineData("tell()\ndef tell(): notify('x')", "cannot call host.notify(), which is not read-only")]
     [InlineData("import requests; requests.get('https://example.com')", "cannot make an HTTP request")]
+    [InlineData("import requests; requests.Session().get('https://example.com')", "cannot make an HTTP request")]
+    [InlineData("import urllib3; urllib3.PoolManager().request('GET', 'https://a')", "cannot make an HTTP request")]
     [InlineData("return request.hours_ahaed", "did you mean 'hours_ahead'?")]
     [InlineData("return Refusal(reson='x')", "did you mean 'reason'?")]
     [InlineData("pass\n@hook('booking.check')\ndef again(request): pass", "check() answers this hook already")]

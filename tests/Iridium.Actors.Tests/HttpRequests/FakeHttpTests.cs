@@ -9,9 +9,10 @@ public sealed class FakeHttpTests
     [InlineData("import requests\nrequests.Session().get('https://a', proxies={'https': 'b'})")]
     [InlineData("from requests.auth import HTTPDigestAuth")]
     [InlineData("import httpx\nhttpx.Client(cert='a.pem')")]
-    [InlineData("import urllib3\nurllib3.PoolManager()")]
+    [InlineData("import urllib3\nurllib3.ProxyManager('https://a')")]
+    [InlineData("import urllib3\nurllib3.PoolManager(cert_reqs='CERT_NONE')")]
     public void What_the_clients_lack_is_an_error_before_the_program_runs(string source) =>
-        Assert.Contains("its own requests and httpx", Assert.Single(PythonScript.Compile(source).Errors).Hint);
+        Assert.Contains("its own requests, httpx and urllib3", Assert.Single(PythonScript.Compile(source).Errors).Hint);
 
     [Theory, InlineData("requests"), InlineData("httpx")]
     public void A_copy_of_a_client_is_ignored_with_one_warning(string name)
@@ -29,7 +30,7 @@ public sealed class FakeHttpTests
     public void The_clients_can_be_extended_and_never_replace_or_ignore_silently()
     {
         const string Tests = """
-            import json, httpx, pytest, requests, traceback
+            import json, httpx, pytest, requests, traceback, urllib3
             from unittest import mock
             from requests.packages.urllib3.util.retry import Retry
             from iridium import call, http
@@ -59,8 +60,21 @@ public sealed class FakeHttpTests
             def test_undecodable():
                 http.fake(lambda request: http.Response(content=b"K\xfc"))
                 for get in requests.get, httpx.get, http.get:
-                    with pytest.raises(UnicodeDecodeError):
-                        get("https://a").text
+                    assert get("https://a").text == "K\ufffd"
+                response = requests.get("https://a")
+                response.encoding = "runes"
+                with pytest.raises(LookupError):
+                    response.text
+                http.fake(lambda request: http.Response(content=b"K\xfc", headers={"Content-Type": "text/csv"}))
+                assert http.get("https://a").text == "Kü"
+                latin = {"Content-Type": "application/json; charset=latin-1"}
+                assert httpx.Response(200, content=b'"\xfc"', headers=latin).json() == "ü"
+
+            async def test_pools():
+                http.fake(echo)
+                response = await call(urllib3.PoolManager(secret="s").request, "GET", "https://a", fields={"b": 1})
+                assert json.load(response)[::2] == ["https://a?b=1", "s"]
+                assert urllib3.request("GET", "https://a/").json() == ["https://a/", 3, None, None]
 
             def test_values():
                 http.fake(echo)
@@ -91,7 +105,7 @@ public sealed class FakeHttpTests
 
         TestOutcome[] outcomes = [.. PythonTests.Compile(Tests).Run(host: PythonHost.Default.WithVirtualTime())];
 
-        Assert.Equal(8, outcomes.Length);
+        Assert.Equal(9, outcomes.Length);
         Assert.All(outcomes, outcome => Assert.True((outcome.Traceback ?? outcome.Message) is null, outcome.Traceback));
     }
 

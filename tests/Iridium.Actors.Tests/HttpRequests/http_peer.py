@@ -1,12 +1,43 @@
-"""The server and the CPython side of HttpClientsTests.
+"""The server of HttpClientsTests. It prints its port, and serves until its input ends.
 
-It prints its port, and the results of http_calls.py with the real packages. It then serves until its input ends.
+`python3 http_peer.py SESSIONS` instead writes http_calls.json, the results of http_calls.py with the real packages.
 """
-import asyncio, json, re, sys, threading, warnings
+import asyncio, gzip, json, re, sys, threading, warnings
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import unquote
 
-import http_calls
+
+def typed(kind, body): return 200, [("Content-Type", kind)], body
+def moved(status, to, *more): return status, [("Location", to), *more], b""
+
+
+RESPONSES = {
+    "json": typed("application/json", '{"é": [1, null]}'.encode()),
+    "csv": typed("text/csv", "größe\r\n1".encode()),
+    "latin": typed('text/plain; charset="ISO-8859-1"', b'"\xfc"'),
+    "gbk": typed("application/json; charset=GBK", b'"\xb6\xa9\xb5\xa5"'),
+    "wide": typed("application/json; charset=utf-16", "[1]".encode("utf-16")),
+    "odd": typed("application/json; charset=utf8mb4", '"é"'.encode()),
+    "empty": typed("text/plain; charset=", '"é"'.encode()),
+    "broken": typed("text/plain;charset=UTF-8;", b"K\xfc \xe2\x82"),
+    "half": typed("text/html; charset=gbk; q", b"\xb6\xa9\xb5"),
+    "korean": typed("text/plain; charset=cp949", b"\xb0\xa1"),
+    "marked": typed("application/json", b"\xef\xbb\xbf[1]"),
+    "signed": moved(302, "/json/a%7Eb?s=%2e%7E"),
+    "far": moved(307, "http://localhost:PORT/json/a%7Eb"),
+    "busy": (429, [("Retry-After", "0")], b""),
+    "gzip": (200, [("Content-Encoding", "gzip")], gzip.compress(b"[2]", mtime=0)),
+    "links": (200, [("Link", '</a?x=1,2>; rel="next"; title=b'), ("Link", "</z>; rel=last")], b""),
+    "login": moved(302, "/json", ("Set-Cookie", "s=1; Path=/; HttpOnly")),
+    "logout": (200, [("Set-Cookie", "s=; Path=/; Expires=Thu, 01-Jan-1970 00:00:01 GMT")], b""),
+    "cookies": (200, [("Set-Cookie", "p=2; Path=/json; Max-Age=9999"), ("Set-Cookie", "t=3; Secure; Path=/"),
+                      ("Set-Cookie", "u=4; Domain=example.com")], b""),
+    "away": moved(307, "http://localhost:PORT/json"),
+    "loop": moved(302, "/loop"),
+    **{str(status): moved(status, "/json?to=a%20b") for status in (301, 302, 303, 307, 308)},
+    **{str(status): (status, [], b"") for status in (204, 304, 404, 429, 503)},
+}
+RESPONSES["names"] = typed("application/json", json.dumps([*RESPONSES, "closed", "silence"]).encode())
 
 # The node chooses how a body is framed and compressed, and adds the key.
 OF_NODE = {"accept-encoding", "connection", "content-length", "transfer-encoding", "idempotency-key"}
@@ -26,13 +57,13 @@ class Handler(BaseHTTPRequestHandler):
     def respond(self):
         sent = sorted((name.lower(), value) for name, value in self.headers.items() if name.lower() not in OF_NODE)
         seen = ascii((self.command, self.path, sent, self.read_body()))
-        seen = re.sub(r"[0-9a-f]{32}|(?<=python-requests/)[\d.]+|(?<=python-httpx/)[\d.]+", "*", seen)
+        seen = re.sub(r"[0-9a-f]{32}", "*", seen)
         name = unquote(self.path).split("?")[0].split("/")[1]
         if name == "silence":
             self.rfile.read()
         if name in ("silence", "closed"):
             return
-        status, headers, body = http_calls.RESPONSES.get(name, (200, [], b""))
+        status, headers, body = RESPONSES.get(name, (200, [], b""))
         self.send_response(status)
         for header, value in [*headers, ("X-Seen", seen), ("Content-Length", str(len(body))), ("Connection", "close")]:
             self.send_header(header, value.replace("PORT", str(self.server.server_port)))
@@ -46,7 +77,13 @@ class Handler(BaseHTTPRequestHandler):
 warnings.simplefilter("ignore")
 server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
 threading.Thread(target=server.serve_forever, daemon=True).start()
-print(server.server_port)
-seeds = [int(seed) for seed in sys.argv[2:]]
-print(json.dumps([asyncio.run(http_calls.run(server.server_port, sys.argv[1], seed)) for seed in seeds]), flush=True)
-sys.stdin.read()
+if sys.argv[1:]:
+    import http_calls
+    sessions = range(int(sys.argv[1]) + 1)
+    results = {library: {seed: asyncio.run(http_calls.run(server.server_port, library, seed)) for seed in seeds}
+               for library, seeds in [("requests", sessions[1:]), ("httpx", sessions), ("urllib3", sessions[1:])]}
+    with open("http_calls.json", "w") as file:
+        print(json.dumps(results, indent=0), file=file)
+else:
+    print(server.server_port, flush=True)
+    sys.stdin.read()

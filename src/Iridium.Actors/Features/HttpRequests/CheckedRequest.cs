@@ -38,13 +38,16 @@ internal sealed class CheckedRequest
 
     private readonly OutgoingRequest _request;
 
-    private CheckedRequest(OutgoingRequest request, ImmutableArray<IPAddress> addresses) =>
-        (_request, Addresses) = (request, addresses);
+    private CheckedRequest(OutgoingRequest request, ImmutableArray<IPAddress> addresses, string target) =>
+        (_request, Addresses, Target) = (request, addresses, target);
 
     public HttpMethod Method => _request.Method;
 
     /// <summary>It can contain a secret, so no message or log may show more than its host.</summary>
     public Uri Url => _request.Url;
+
+    /// <summary>The path and the query to send.</summary>
+    public string Target { get; }
 
     /// <summary>There is at least one, by which <see cref="HttpTransport"/> sees that sending begins.</summary>
     public ImmutableList<(string Name, string Value)> Headers => _request.Headers;
@@ -83,6 +86,8 @@ internal sealed class CheckedRequest
             throw HostException.Denied($"a request with a secret cannot have the header {routing}");
         if (credentials.Count > 0 || hostHasSecrets)
             SecretScan.Check(request);
-        return new CheckedRequest(request, host.Addresses);
+        // A server that does not decode /%761/refunds would take it for a path that the secret does not have.
+        bool hasPaths = credentials.Any(credential => credential.Use.Paths is not null);
+        return new(request, host.Addresses, OutgoingRequest.TargetOf(request.Url, hasPaths ? "" : request.Text));
     }
 }

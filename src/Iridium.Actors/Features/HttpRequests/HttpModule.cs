@@ -114,7 +114,9 @@ internal sealed class HttpModule(HttpOptions options, NodeAccessor accessor, Htt
             secrets.RemoveAll(secret => !SecretRules.Follows(secret.Use, request.Url, next));
             string[] kept = [.. secrets.Select(secret => secret.Name)];
             bool isTrusted = request.SharesCredentialsWith(next);
-            return response with { Redirect = new(method.Method, next.AbsoluteUri, isTrusted, kept) };
+            string target = OutgoingRequest.TargetOf(next, next.OriginalString);
+            string url = next.GetLeftPart(UriPartial.Authority) + target + next.Fragment;
+            return response with { Redirect = new(method.Method, url, isTrusted, kept) };
         }
 
         private async Task<List<OpenSecret>> OpenAsync(string[] names, Uri url)

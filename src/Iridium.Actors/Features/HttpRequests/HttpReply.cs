@@ -1,6 +1,7 @@
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json.Serialization;
+using System.Text.RegularExpressions;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library;
@@ -11,7 +12,7 @@ namespace Iridium.Actors.Features.HttpRequests;
 /// <param name="Headers">A name and a value for each line.</param>
 /// <param name="Content">The body, decompressed.</param>
 /// <param name="Url">The URL that the program or a redirect has asked for, which never has a secret.</param>
-internal sealed record HttpReply(int Status, string Reason, string[][] Headers, byte[] Content, string Url = "")
+internal sealed partial record HttpReply(int Status, string Reason, string[][] Headers, byte[] Content, string Url = "")
     : IRetriedResult
 {
     /// <summary>Identifies the host call, so that <c>raise_for_status()</c> can mark it as the failed step.</summary>
@@ -29,6 +30,10 @@ internal sealed record HttpReply(int Status, string Reason, string[][] Headers, 
     [JsonIgnore]
     public RetryPolicy? Retry { get; init; }
 
+    /// <summary>Finds what <c>_charset</c> of <c>iridium.http.py</c> does, also in a malformed header.</summary>
+    [GeneratedRegex("""[;,] *charset *=[ "']*([-.:_a-z0-9]{1,60})""", RegexOptions.IgnoreCase)]
+    private static partial Regex Charset { get; }
+
     public string? Header(string name) =>
         Array.Find(Headers, line => line[0].Equals(name, StringComparison.OrdinalIgnoreCase))?[1];
 
@@ -38,24 +43,20 @@ internal sealed record HttpReply(int Status, string Reason, string[][] Headers, 
             ? after.Delta ?? after.Date - now
             : null;
 
-    /// <summary>Decodes a body whose charset programs lack, such as GBK.</summary>
-    /// <returns>Null for any other charset, or if the body is not valid in it.</returns>
+    /// <summary>Decodes a body whose charset programs lack, such as GBK. A bad byte becomes U+FFFD.</summary>
+    /// <returns>Null for any other charset.</returns>
     public string? DecodeForProgram()
     {
-        if (!MediaTypeHeaderValue.TryParse(Header("Content-Type"), out MediaTypeHeaderValue? type))
+        string charset = Charset.Match(Header("Content-Type") ?? "").Groups[1].Value;
+        if (charset.Length == 0 || Codecs.Find(charset) is not null)
             return null;
-        if (type.CharSet?.Trim('"') is not { } charset || !Codecs.IsMissing(charset))
-            return null;
-        try
-        {
-            return CodePagesEncodingProvider
-                .Instance.GetEncoding(charset, EncoderFallback.ExceptionFallback, DecoderFallback.ExceptionFallback)
-                ?.GetString(Content);
-        }
-        catch (DecoderFallbackException)
-        {
-            return null;
-        }
+        // Servers also use Python's names, such as euc_kr and cp932.
+        EncodingProvider known = CodePagesEncodingProvider.Instance;
+        int page = (known.GetEncoding(charset) ?? known.GetEncoding(charset.Replace('_', '-')))?.CodePage ?? 0;
+        if (charset is ['c' or 'C', 'p' or 'P', .. var digits] && page == 0 && ushort.TryParse(digits, out var number))
+            page = number;
+        var mark = new DecoderReplacementFallback("\uFFFD");
+        return page == 0 ? null : known.GetEncoding(page, EncoderFallback.ExceptionFallback, mark)?.GetString(Content);
     }
 }
 

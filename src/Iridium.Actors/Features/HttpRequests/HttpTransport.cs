@@ -135,18 +135,23 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
     private static bool IsAddress(Uri url) => url.HostNameType is UriHostNameType.IPv4 or UriHostNameType.IPv6;
 
     /// <summary>This is the only callback of .NET between getting a connection and writing a request to it.</summary>
-    /// <returns>Null, for the default encoding.</returns>
-    private static Encoding? OnWritingHeader(string name, HttpRequestMessage message)
+    /// <remarks>
+    /// A GET needs content to have a Content-Type, and some servers reject it with the length that content gets. The
+    /// length can be removed only now, or .NET would send chunks. Every request has a User-Agent, which precedes it.
+    /// </remarks>
+    private static Encoding OnWritingHeader(string name, HttpRequestMessage message)
     {
+        if (name == "User-Agent" && message is { Method.Method: "GET" or "HEAD", Content.Headers.ContentLength: 0 })
+            message.Content.Headers.ContentLength = null;
         if (message.Options.TryGetValue(BeginSending, out Action? beginSending))
             beginSending?.Invoke();
-        return null;
+        return Encoding.Latin1;
     }
 
     private static HttpRequestMessage ToMessage(CheckedRequest request, IPAddress address)
     {
         Uri url = request.Url;
-        var pinned = new Uri($"{url.Scheme}://{new IPEndPoint(address, url.Port)}{url.PathAndQuery}", Verbatim);
+        var pinned = new Uri($"{url.Scheme}://{new IPEndPoint(address, url.Port)}{request.Target}", Verbatim);
         var message = new HttpRequestMessage(request.Method, pinned);
         if (!IsAddress(url))
             message.Headers.TryAddWithoutValidation("Host", url.IdnHost + (url.IsDefaultPort ? "" : $":{url.Port}"));
@@ -165,7 +170,7 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
     /// <remarks>The headers are not parsed, because that could change a quoted secret beyond recognition.</remarks>
     private static async Task<HttpReply> ReadAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {
-        Http10ClosingStream.Restore(response);
+        LenientStream.Restore(response);
         string[][] headers =
         [
             .. from header in response.Headers.NonValidated.Concat(response.Content.Headers.NonValidated)
@@ -266,7 +271,7 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
                 ?? new SocketsHttpHandler
                 {
                     ConnectCallback = connect,
-                    PlaintextStreamFilter = (context, _) => new(new Http10ClosingStream(context.PlaintextStream)),
+                    PlaintextStreamFilter = (context, _) => new(new LenientStream(context.PlaintextStream)),
                     RequestHeaderEncodingSelector = OnWritingHeader,
                     SslOptions =
                     {

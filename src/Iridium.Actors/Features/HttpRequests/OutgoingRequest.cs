@@ -48,6 +48,9 @@ internal sealed class OutgoingRequest(HttpMethod method, Uri url, Headers header
 
     public Uri Url => url;
 
+    /// <summary>The URL as its program has written it; empty if a secret has changed it since.</summary>
+    public string Text { get; private init; } = "";
+
     public Headers Headers => headers;
 
     public ReadOnlyMemory<byte> Body => body;
@@ -61,7 +64,7 @@ internal sealed class OutgoingRequest(HttpMethod method, Uri url, Headers header
             throw Invalid($"'{Excerpt.Of(method)}' is not an HTTP method such as POST");
         if (url.Length > MaxUrlLength)
             throw Invalid($"a URL can have {MaxUrlLength:N0} characters; send the rest in the body");
-        if (!Uri.TryCreate(url, UriKind.Absolute, out Uri? target) || !IsHttp(target))
+        if (!Uri.TryCreate(url.Replace("\\", "%5C"), UriKind.Absolute, out Uri? target) || !IsHttp(target))
             throw Invalid($"'{Excerpt.Of(url)}' is not a URL that starts with https:// or http://");
         if (target.UserInfo.Length > 0)
             throw Invalid("a URL cannot have a user or a password; pass secret= or auth= instead");
@@ -73,11 +76,22 @@ internal sealed class OutgoingRequest(HttpMethod method, Uri url, Headers header
                 throw Invalid($"'{Excerpt.Of(name)}' is not a valid header name");
             if (ReservedHeaders.Contains(name))
                 throw Invalid($"the header {name} is set by the node");
-            if (!IsPrintable(value))
-                throw Invalid($"the header {name} contains a line break, or a character that is not printable ASCII");
+            if (!value.All(one => one is '\t' or (>= ' ' and <= '\xFF' and not '\x7F')))
+                throw Invalid($"the header {name} contains a line break, or a character that is not printable Latin-1");
         }
         var given = headers.Where(one => !IgnoredHeaders.Contains(one.Key)).Select(one => (one.Key, one.Value));
-        return new OutgoingRequest(HttpMethod.Parse(method), target, [.. given], body);
+        return new OutgoingRequest(HttpMethod.Parse(method), target, [.. given], body) { Text = url };
+    }
+
+    /// <summary>Returns a URL's path and query, as they were written if only their escapes differ.</summary>
+    /// <remarks><see cref="Uri"/> turns <c>%7E</c> into <c>~</c>, which breaks the signature of a signed URL.</remarks>
+    public static string TargetOf(Uri url, string written)
+    {
+        string rest = written.Split('#')[0].Split("//", 2)[^1];
+        string target = rest.AsSpan().IndexOfAny('/', '?') is >= 0 and var start ? rest[start..] : "";
+        target = target.StartsWith('/') ? target : $"/{target}";
+        bool isSame = Uri.UnescapeDataString(target) == Uri.UnescapeDataString(url.PathAndQuery);
+        return isSame && IsPrintable(target) && !target.Contains(' ') ? target : url.PathAndQuery;
     }
 
     public static bool IsHttp(Uri url)
@@ -105,7 +119,7 @@ internal sealed class OutgoingRequest(HttpMethod method, Uri url, Headers header
 
     /// <summary>Returns the request with a header in place of any of that name.</summary>
     public OutgoingRequest With(string header, string value) =>
-        new(method, url, headers.RemoveAll(one => Is(one.Name, header)).Add((header, value)), body);
+        new(method, url, headers.RemoveAll(one => Is(one.Name, header)).Add((header, value)), body) { Text = Text };
 
     public OutgoingRequest WithDefault(string header, string value) => Has(header) ? this : With(header, value);
 

@@ -31,7 +31,7 @@ def _parse(line, host, path):
     """Returns None for a Set-Cookie header that is malformed, or is for another host."""
     (name, equals, value), *rest = [part.partition("=") for part in line.split(";")]
     # A cookie that no request can carry would fail all later ones, and the server could never clear it.
-    if not equals or not name.strip() or len(line) > 4096 or not (name + value).isascii():
+    if not equals or not name.strip() or len(line) > 4096 or max(name + value) > "\xff":
         return None
     attributes = {key.strip().lower(): text.strip() for key, _, text in rest}
     cookie = Cookie(name.strip(), value.strip(), host, path.rpartition("/")[0] or "/", "secure" in attributes)

@@ -1,5 +1,5 @@
 # The formats that few HTTP requests need. It is imported on first use, so that other instances do not pay for it.
-from iridium.http import _bytes, _text
+from iridium.http import _UNRESERVED, _bytes, _text
 
 
 def links(header):
@@ -61,6 +61,13 @@ def escape_stray_percents(text):
     """If any % does not start an escape, the text has not been escaped, and each % stands for itself."""
     is_escaped = all([len(part) > 1 and not part[:2].strip("0123456789abcdefABCDEF") for part in text.split("%")[1:]])
     return text if is_escaped else text.replace("%", "%25")
+
+
+def normalize_escapes(text, unescaped=_UNRESERVED):
+    """Writes escapes in upper case, except those of some characters, which it decodes. Each % must start one."""
+    start, *parts = text.split("%")
+    return start + "".join([(one if (one := chr(int(part[:2], 16))) in unescaped else "%" + part[:2].upper()) + part[2:]
+                            for part in parts])
 
 
 def cookie_date(text):

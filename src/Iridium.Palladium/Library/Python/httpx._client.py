@@ -3,7 +3,7 @@ from httpx._urls import URL, QueryParams
 from iridium.http import (_NO_TIMEOUT, _basic, _follow, _reject_connection_options, _require_followed, _retry_rules,
                           _run, _seconds, _send, _Sender, _take_credentials)
 
-_VERSION = "0.23.3"                            # the release whose behavior these modules have
+_VERSION = "0.28.1"                            # the release whose behavior these modules have
 USE_CLIENT_DEFAULT = ...
 
 
@@ -91,10 +91,10 @@ class _BaseClient:
 
     def __init__(self, *, base_url="", auth=None, params=None, headers=None, cookies=None, timeout=5.0,
                  follow_redirects=False, max_redirects=20, event_hooks=None, transport=None, default_encoding="utf-8",
-                 verify=True, cert=None, proxy=None, proxies=None, mounts=None, limits=None, http1=True, http2=False,
+                 verify=True, cert=None, proxy=None, mounts=None, limits=None, http1=True, http2=False,
                  trust_env=True, secret=None, retries=None):
         is_custom = transport is not None and type(transport) is not HTTPTransport
-        _reject_connection_options(verify, cert=cert, proxy=proxy, proxies=proxies, mounts=mounts, transport=is_custom)
+        _reject_connection_options(verify, cert=cert, proxy=proxy, mounts=mounts, transport=is_custom)
         self.base_url, self.auth, self.params, self.headers, self.cookies = base_url, auth, params, headers, cookies
         self.timeout, self.follow_redirects, self.max_redirects = timeout, follow_redirects, max_redirects
         self.event_hooks = {"request": [], "response": []} | (event_hooks or {})
@@ -109,8 +109,8 @@ class _BaseClient:
         all_headers, all_cookies = self.headers.copy(), self.cookies.copy()
         all_headers.update(headers)
         all_cookies.update(cookies)
-        request = Request(method, url, params=self.params.merge(params), headers=all_headers, cookies=all_cookies,
-                          content=content, data=data, files=files, json=json)
+        request = Request(method, url, params=self.params.merge(params) if self.params else params, headers=all_headers,
+                          cookies=all_cookies, content=content, data=data, files=files, json=json)
         Timeout(_given(timeout, self.timeout))._apply_to(request)
         request.secret, request.retries, request.idempotent = secret, retries, idempotent
         return request

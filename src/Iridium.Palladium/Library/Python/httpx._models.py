@@ -1,8 +1,8 @@
 # Exceptions are imported where they are raised, so that a new instance does not create their classes.
 from _http_cookies import Jar
 from httpx._urls import URL, _listed, _primitive
-from iridium.http import (_FORM, _REDIRECTS, Headers as _Headers, Request as _Request, Response as _Response, _form,
-                          _header, _pairs, _text)
+from iridium.http import (_COMPACT, _FORM, _REDIRECTS, Headers as _Headers, Request as _Request, Response as _Response,
+                          _form, _header, _loads, _pairs, _text)
 
 
 class Headers(_Headers):
@@ -35,6 +35,12 @@ class Headers(_Headers):
         return list(self._repeated.get(key.lower(), [self[key]]))
 
     def multi_items(self): return [(name, value) for name in self for value in self.get_list(name)]
+    raw = property(lambda self: [(name.encode(), value.encode("latin-1")) for name, value in self.multi_items()])
+
+    def __repr__(self):
+        shown = [(name, "[secure]" if name in ("authorization", "proxy-authorization") else value)
+                 for name, value in self.multi_items()]
+        return f"Headers({dict(shown) if len(shown) == len(self) else shown!r})"
 
 
 class Cookies(Jar):
@@ -49,10 +55,12 @@ class Cookies(Jar):
 
 
 class Request(_Request):
+    _json_format = _COMPACT | {"allow_nan": False}
+
     def __init__(self, method, url, *, params=None, headers=None, cookies=None, content=None, data=None, files=None,
                  json=None):
         self.method, self.headers = _text(method).upper(), Headers(headers)
-        self.url = URL(url).copy_merge_params(params) if params else URL(url)
+        self.url = URL(url) if params is None else URL(url, params=params)
         Cookies(cookies)._add_to(self)
         if data is not None and not hasattr(data, "items"):
             content = data
@@ -106,6 +114,13 @@ class Request(_Request):
     def _drop_body(self): self.content = b""
 
 
+def _is_encoding(name):
+    try:
+        return bool(name and "a".encode(name))
+    except (LookupError, ValueError):
+        return False
+
+
 async def _in_turn(items):
     for item in items:
         yield item
@@ -114,13 +129,20 @@ async def _in_turn(items):
 class Response(_Response):
     http_version = "HTTP/1.1"
     is_closed = True
+    _json_format = Request._json_format
 
     def __init__(self, status_code, *, headers=None, content=None, text=None, json=None, request=None,
                  default_encoding="utf-8"):
         super().__init__(status_code, headers=headers, content=content, text=text, json=json, url=request and request.url)
         self.headers, self.request, self.default_encoding = Headers(self.headers), request, default_encoding
 
-    reason_phrase = property(lambda self: self.reason)
+    @property
+    def reason_phrase(self):
+        if self.reason or self._step:
+            return self.reason
+        from httpx._status_codes import reason_of
+        return reason_of(self.status_code)
+
     charset_encoding = property(lambda self: self._charset())
     is_informational = property(lambda self: self.status_code // 100 == 1)
     is_redirect = property(lambda self: self.status_code // 100 == 3)
@@ -145,6 +167,23 @@ class Response(_Response):
 
     def _charset(self): return (super()._charset() or "").lower() or None
 
+    @property
+    def encoding(self):
+        is_known = self._decoded is not None or _is_encoding(self._charset())
+        return self._encoding or (self._charset() if is_known else self._default_encoding())
+
+    @encoding.setter
+    def encoding(self, name): self._encoding = name
+
+    def json(self, **options):
+        """JSON is Unicode, whatever the header says. The charset counts only for a body that is not."""
+        try:
+            return _loads(self.content, **options)
+        except UnicodeDecodeError:
+            if self.encoding == "utf-8":
+                raise
+        return _loads(self.text, **options)
+
     def _default_encoding(self):
         return self.default_encoding(self.content) if callable(self.default_encoding) else self.default_encoding
 
@@ -154,7 +193,7 @@ class Response(_Response):
         from httpx._exceptions import HTTPStatusError
         kinds = {1: "Informational response", 3: "Redirect response", 4: "Client error", 5: "Server error"}
         kind = kinds.get(self.status_code // 100, "Invalid status code")
-        message = f"{kind} '{self.status_code} {self.reason}' for url '{self.url}'"
+        message = f"{kind} '{self.status_code} {self.reason_phrase}' for url '{self.url}'"
         raise self._blame(HTTPStatusError(message, request=self.request, response=self))
 
     def iter_bytes(self, chunk_size=None):
@@ -174,4 +213,4 @@ class Response(_Response):
     async def aread(self): return self.content
     async def aclose(self): pass
     def __bool__(self): return True
-    def __repr__(self): return f"<Response [{self.status_code} {self.reason}]>"
+    def __repr__(self): return f"<Response [{self.status_code} {self.reason_phrase}]>"

@@ -9,10 +9,30 @@ def _listed(value): return value if isinstance(value, (list, tuple)) else [value
 
 
 def _escaped(text, safe):
-    if "%" in text:
-        from _http_formats import escape_stray_percents
-        text = escape_stray_percents(text)
-    return _quote(text, "%!$&'()*+,/:;=@" + safe)
+    """As in a browser, an escape stays as it was written, and so does a % that starts none."""
+    return _quote(text, "%!$&'()*+,/:;=@[\\]^|" + safe)
+
+
+def _unescaped(text):
+    if "%" not in text:
+        return text
+    from urllib.parse import unquote
+    return unquote(text)
+
+
+def _invalid(message):
+    from httpx._exceptions import InvalidURL
+    return InvalidURL(message)
+
+
+def _without_dots(path):
+    kept = []
+    for segment in path.split("/"):
+        if segment == "..":
+            del kept[max(1, len(kept) - 1):]
+        elif segment != ".":
+            kept.append(segment)
+    return "/".join(kept)
 
 
 class QueryParams:
@@ -43,36 +63,65 @@ class QueryParams:
     def __getitem__(self, key): return self._lists[key][0]
     def __iter__(self): return iter(self._lists)
     def __len__(self): return len(self._lists)
-    def __eq__(self, other): return isinstance(other, QueryParams) and self._lists == other._lists
+    def __eq__(self, other): return isinstance(other, QueryParams) and sorted(self.multi_items()) == sorted(other.multi_items())
     def __str__(self): return _form(self.multi_items())
     def __repr__(self): return f"QueryParams({str(self)!r})"
 
 
 class URL:
-    def __init__(self, url="", *, params=None):
+    _PARTS = "scheme username password userinfo host port netloc path query raw_path fragment params".split()
+
+    def __init__(self, url="", **parts):
         if not isinstance(url, (str, URL)):
             raise TypeError(f"a URL must be a str or an httpx.URL, not {type(url).__name__}")
-        self.scheme, self._user, self._authority, path, rest = _split_url(_text(url))
-        host, port = _split_host(self._authority)
+        scheme, user, authority, path, rest = _split_url(_text(url))
+        host, port = _split_host(authority)
+        query, mark, fragment = rest.partition("#")
+        own = {"scheme": scheme, "userinfo": user, "host": host, "port": port, "path": path,
+               "query": query[1:] if query else None, "fragment": fragment if mark else None}
+        self._set(**own | self._expand(parts))
+
+    def _expand(self, parts):
+        """Replaces the arguments that stand for others, and makes each a str or None."""
+        for name in parts.keys() - self._PARTS if parts else ():
+            raise TypeError(f"{name!r} is an invalid keyword argument for URL()")
+        if "params" in parts:
+            parts["query"] = QueryParams(params) if (params := parts.pop("params")) else None
+        parts = {name: value if value is None else _text(value) for name, value in parts.items()}
+        if "netloc" in parts:
+            parts["host"], parts["port"] = _split_host(parts.pop("netloc") or "")
+        if "raw_path" in parts:
+            parts["path"], mark, query = (parts.pop("raw_path") or "").partition("?")
+            parts["query"] = query if mark else None
+        if "username" in parts or "password" in parts:
+            user, password = [_quote(parts.pop(name, None) or "", "%!$&'()*+,") for name in ("username", "password")]
+            parts["userinfo"] = user + (password and f":{password}")
+        return parts
+
+    def _set(self, scheme, userinfo, host, port, path, query, fragment):
+        if min(f"{host}{path}{query}{fragment} ") < " ":
+            raise _invalid("Invalid non-printable ASCII character in URL")
         if port and not port.isdecimal():
-            from httpx._exceptions import InvalidURL
-            raise InvalidURL(f"Invalid port: {port!r}")
-        if (self.scheme, port) in (("http", "80"), ("https", "443")):
-            self._authority, port = host, ""
-        self.host, self.port = host.strip("[]"), int(port) if port else None
-        query, _, self.fragment = rest.partition("#")
-        self._path = _escaped(path, "[]")
-        self._query = _escaped(query[1:], "?[]") if params is None else str(QueryParams(params))
+            raise _invalid(f"Invalid port: {port!r}")
+        self.scheme, self.host, path = (scheme or "").lower(), (host or "").lower().strip("[]"), path or ""
+        if self.host and path[:1] not in ("", "/"):
+            raise _invalid("For absolute URLs, path must be empty or begin with '/'")
+        self.port = int(port) if port and (self.scheme, port) not in (("http", "80"), ("https", "443")) else None
+        self._user = _quote(userinfo or "", "%!$&'()*+,:")
+        self._path = _escaped(_without_dots(path) if self.host and "/." in path else path, "")
+        self._query = "" if query is None else "?" + _escaped(query, "?`{}")
+        self._fragment = "" if fragment is None else "#" + _escaped(fragment, "#?{}")
 
-    @property
-    def path(self):
-        from urllib.parse import unquote
-        return unquote(self._path or "/")
-
-    query = property(lambda self: self._query.encode())
-    params = property(lambda self: QueryParams(self._query))
+    _authority = property(lambda self: (f"[{self.host}]" if ":" in self.host else self.host) + f":{self.port}" * bool(self.port))
+    username = property(lambda self: _unescaped(self._user.partition(":")[0]))
+    password = property(lambda self: _unescaped(self._user.partition(":")[2]))
+    userinfo = property(lambda self: self._user.encode())
     netloc = property(lambda self: self._authority.encode())
-    raw_path = property(lambda self: ((self._path or "/") + (self._query and f"?{self._query}")).encode())
+    path = property(lambda self: _unescaped(self._path or "/"))
+    query = property(lambda self: self._query[1:].encode())
+    params = property(lambda self: QueryParams(self._query[1:]))
+    fragment = property(lambda self: _unescaped(self._fragment[1:]))
+    raw_path = property(lambda self: ((self._path or "/") + self._query).encode())
     is_absolute_url = property(lambda self: bool(self.scheme and self.host))
     is_relative_url = property(lambda self: not self.is_absolute_url)
 
@@ -80,15 +129,16 @@ class URL:
         from urllib.parse import urljoin
         return URL(urljoin(str(self), str(url)))
 
-    def copy_with(self, *, params): return URL(self, params=params or {})
+    def copy_with(self, **parts): return URL(self, **parts)
     def copy_merge_params(self, params): return URL(self, params=self.params.merge(params))
     def copy_set_param(self, key, value=None): return URL(self, params=self.params.set(key, value))
     def copy_add_param(self, key, value=None): return URL(self, params=self.params.add(key, value))
     def copy_remove_param(self, key): return URL(self, params=self.params.remove(key))
     def __eq__(self, other): return isinstance(other, (str, URL)) and str(self) == str(URL(other))
     def __hash__(self): return hash(str(self))
-    def __repr__(self): return f"URL({str(self)!r})"
+    def __str__(self): return self._with_user(self._user)
+    def __repr__(self): return f"URL({self._with_user(self._user.partition(':')[0] + ':[secure]' * (':' in self._user))!r})"
 
-    def __str__(self):
-        origin = (self.scheme and f"{self.scheme}://") + (self._user and f"{self._user}@") + self._authority
-        return origin + self._path + (self._query and f"?{self._query}") + (self.fragment and f"#{self.fragment}")
+    def _with_user(self, user):
+        origin = (self.scheme and f"{self.scheme}://") + (user and f"{user}@") + self._authority
+        return origin + self._path + self._query + self._fragment

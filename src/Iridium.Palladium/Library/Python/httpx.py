@@ -1,21 +1,21 @@
 # The API of the package httpx, on top of iridium.http. HttpClientsTests compares it with the original.
-from http import HTTPStatus as codes
-
 from httpx._client import (_VERSION as __version__, USE_CLIENT_DEFAULT, AsyncBaseTransport, AsyncClient,
                            AsyncHTTPTransport, Auth, BaseTransport, BasicAuth, Client, HTTPTransport, Limits, Timeout)
 from httpx._exceptions import (CloseError, ConnectError, ConnectTimeout, CookieConflict, DecodingError, HTTPError,
                                HTTPStatusError, InvalidURL, LocalProtocolError, NetworkError, PoolTimeout,
                                ProtocolError, ProxyError, ReadError, ReadTimeout, RemoteProtocolError, RequestError,
-                               StreamError, TimeoutException, TooManyRedirects, TransportError, UnsupportedProtocol,
-                               WriteError, WriteTimeout)
+                               RequestNotRead, ResponseNotRead, StreamClosed, StreamConsumed, StreamError,
+                               TimeoutException, TooManyRedirects, TransportError, UnsupportedProtocol, WriteError,
+                               WriteTimeout)
 from httpx._models import Cookies, Headers, Request, Response
+from httpx._status_codes import codes
 from httpx._urls import URL, QueryParams
 from iridium.http import _run, _Sender
 
 
 @_Sender
-def request(method, url, *, verify=True, cert=None, proxy=None, proxies=None, trust_env=True, **kwargs):
-    return _run(Client(verify=verify, cert=cert, proxy=proxy, proxies=proxies).request, method, url, **kwargs)
+def request(method, url, *, verify=True, cert=None, proxy=None, trust_env=True, **kwargs):
+    return _run(Client(verify=verify, cert=cert, proxy=proxy).request, method, url, **kwargs)
 
 
 stream = request                               # a response is whole, and is a context manager

@@ -1,5 +1,5 @@
 # HTTP requests, which the node sends. Modules/Programs/HttpLibrary.cs has the stub, with the documentation.
-# requests, httpx and urllib.request are built on this module. Whatever sends is a generator that yields each request and
+# requests, httpx, urllib3 and urllib.request are built on it. Whatever sends is a generator that yields each request and
 # receives its reply, so that the same code serves a blocking call and a task. _Sender runs such a generator.
 from builtins import ConnectionError as _ConnectionError
 from json import dumps as _dumps, loads as _loads
@@ -13,6 +13,7 @@ _IDEMPOTENT = ("GET", "HEAD", "PUT", "DELETE", "OPTIONS", "TRACE")
 _REDIRECTS = (301, 302, 303, 307, 308)
 _FORM = "application/x-www-form-urlencoded"
 _UNRESERVED = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~"
+_COMPACT = {"separators": (",", ":"), "ensure_ascii": False}
 _handler = None
 
 # A caller receives the public attributes of an exception and of its response. A request can have a key in its headers.
@@ -75,16 +76,20 @@ class Headers(dict):
 
 
 class _Message:
+    _json_format = {"allow_nan": False}
     _encoding = None
     _decoded = None                            # the text, if the node has decoded a charset that programs lack
 
     def _charset(self):
-        for part in self.headers.get("Content-Type", "").split(";")[1:]:
+        """A comma ends it too, because a server that sends the header twice has its values joined."""
+        for part in self.headers.get("Content-Type", "").replace(",", ";").split(";")[1:]:
             name, _, value = part.partition("=")
             if name.strip().lower() == "charset":
-                return value.strip(" \"'")
+                return value.strip(" \t\"'")
 
-    def _default_encoding(self): return "utf-8"
+    def _default_encoding(self):
+        is_text = self.headers.get("Content-Type", "").startswith("text/")
+        return "ISO-8859-1" if is_text and self.content.decode(errors="ignore").encode() != self.content else "utf-8"
 
     @property
     def encoding(self): return self._encoding or self._charset() or self._default_encoding()
@@ -98,19 +103,20 @@ class _Message:
         if self._decoded is not None and encoding.lower() == self._charset().lower():
             return self._decoded
         try:
-            return self.content.decode(encoding)
-        except (LookupError, UnicodeDecodeError) as error:
-            error.add_note(f"The body cannot be read as {encoding}. Set `encoding` first, or use `content`.")
-            raise
+            return self.content.decode(encoding, "replace")
+        except (LookupError, UnicodeError):
+            if self._encoding:                 # the program has chosen it, and UTF-8 would be silently wrong
+                raise
+            return self.content.decode("utf-8", "replace")     # a server's name for it, such as utf8mb4
 
     def json(self, **options):
         is_declared = self._encoding or self._charset()
-        text = self.text if is_declared else self.content.decode(_unicode_encoding(self.content))
+        text = self.text if is_declared else self.content.decode(_unicode_encoding(self.content), "replace")
         return _loads(text.removeprefix("\ufeff"), **options)
 
     def _set_body(self, content, json):
         if content is None and json is not None:
-            content = _dumps(json, allow_nan=False)
+            content = _dumps(json, **self._json_format)
             self.headers.setdefault("Content-Type", "application/json")
         self.content = _bytes(content)
 
@@ -125,7 +131,8 @@ class Request(_Message):
         if not isinstance(method, str) or not isinstance(url, str):
             raise TypeError("the method and the URL of a request must each be a str")
         self.method = method.upper()
-        self.url = _with_query(_text(url), params).replace("\\", "%5C")
+        _, _, _, path, rest = _split_url(url := _with_query(_text(url), params))
+        self.url = url.removesuffix(path + rest) + _requote(path + rest)
         self.secret, self.retries, self.idempotent = secret, retries, idempotent
         self.timeout = _seconds(timeout)
         self.follow_redirects = bool(allow_redirects and follow_redirects)
@@ -294,6 +301,14 @@ def _quote(value, safe):
     if not data.strip(kept):
         return data.decode()
     return "".join([chr(byte) if byte in kept else f"%{byte:02X}" for byte in data])
+
+
+def _requote(uri, safe="[]"):
+    """Escapes what a URL cannot have. The node sends the result as it is."""
+    if "%" in uri:
+        from _http_formats import escape_stray_percents
+        uri = escape_stray_percents(uri)
+    return _quote(uri, "%!#$&'()*+,/:;=?@" + safe)
 
 
 def _split_url(url):

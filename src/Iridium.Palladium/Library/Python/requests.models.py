@@ -2,15 +2,16 @@
 from json import JSONDecodeError as _JSONDecodeError, dumps as _dumps, loads as _loads
 
 from iridium.http import (_FORM, _REDIRECTS, Headers as _Headers, Request as _Request, Response as _Response, _basic,
-                          _bytes, _fields, _form, _is_form, _pairs, _quote, _split_host, _split_url, _take_credentials,
+                          _bytes, _fields, _form, _is_form, _pairs, _requote, _split_host, _split_url, _take_credentials,
                           _text, _unicode_encoding, _with_query)
 
 
-def _requote(uri, safe="[]"):
-    if "%" in uri:
-        from _http_formats import escape_stray_percents
-        uri = escape_stray_percents(uri)
-    return _quote(uri, "%!#$&'()*+,/:;=?@" + safe)
+def _normalized(uri, safe="[]"):
+    uri = _requote(uri, safe)
+    if "%" not in uri:
+        return uri
+    from _http_formats import normalize_escapes
+    return normalize_escapes(uri)
 
 
 def _new_jar(cookies=None):
@@ -74,7 +75,7 @@ class PreparedRequest(_Request):
             from requests.exceptions import InvalidURL
             raise InvalidURL(f"Invalid URL {url!r}: its host or port is missing or malformed")
         target = _with_query(_requote(path or "/", "") + _requote("" if rest == "?" else rest, ""), params)
-        self.url = f"{scheme}://{user}{'@' if user else ''}{host}{_requote(target)}"
+        self.url = f"{scheme}://{user}{'@' if user else ''}{host}{_normalized(target)}"
 
     def prepare_headers(self, headers):
         self.headers = _Headers(headers or ())
@@ -129,6 +130,8 @@ class PreparedRequest(_Request):
         if response.status_code < 307:
             self._drop_body()
         super()._redirect(response)
+        path, rest = _split_url(self.url)[3:]
+        self.url = self.url.removesuffix(path + rest) + _normalized(path + rest)
 
     def _drop_body(self):
         self.body = None
@@ -139,7 +142,8 @@ class PreparedRequest(_Request):
 def _multipart(data, files):
     from _http_formats import file_part, multipart
     if data and not _is_form(data):
-        raise ValueError("with files=, data= must be a dict or a list of pairs")
+        kind = ValueError if isinstance(data, (str, bytes)) else NotImplementedError
+        raise kind("with files=, data= must be a dict or a list of pairs")
     fields = [(name, value if isinstance(value, bytes) else str(value)) for name, value in _fields(data)]
     parts = [(name, *file_part(value, name)) for name, value in _pairs(files)]
     return multipart(fields, [part for part in parts if part[2] is not None])
@@ -162,7 +166,7 @@ class Response(_Response):
 
     @property
     def apparent_encoding(self):
-        """It does not guess, so `text` raises an error for a body that is neither Unicode nor declared."""
+        """It does not guess, so a body that is neither Unicode nor declared gets replacement characters."""
         if self._decoded is not None:
             return self._charset()
         if self.content.startswith((b"\xef\xbb\xbf", b"\xff\xfe", b"\xfe\xff")):
@@ -184,6 +188,8 @@ class Response(_Response):
 
     def _default_encoding(self):
         kind = self.headers.get("Content-Type", "").partition(";")[0]
+        if self._charset() == "":
+            return ""
         return "ISO-8859-1" if "text" in kind else "utf-8" if "application/json" in kind else None
 
     def json(self, **options):
@@ -191,8 +197,6 @@ class Response(_Response):
             return _loads(self.text, **options)
         except _JSONDecodeError as error:
             details = error.msg, error.doc, error.pos
-        except UnicodeDecodeError as error:
-            details = str(error), "", 0
         from requests.exceptions import JSONDecodeError
         raise JSONDecodeError(*details)
 

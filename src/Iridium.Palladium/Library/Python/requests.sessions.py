@@ -2,7 +2,7 @@ from iridium.http import Headers as _Headers, _follow, _require_followed, _run, 
 from requests.adapters import HTTPAdapter
 from requests.models import PreparedRequest, Request, _new_jar
 
-_VERSION = "2.28.1"                            # the release whose behavior these modules have
+_VERSION = "2.34.2"                            # the release whose behavior these modules have
 
 
 def default_headers():

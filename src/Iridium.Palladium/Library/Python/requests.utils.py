@@ -2,7 +2,7 @@ from urllib.parse import quote, unquote, urlparse, urlunparse
 
 from _http_formats import links as parse_header_links
 from requests.cookies import cookiejar_from_dict
-from requests.models import _requote as requote_uri
+from requests.models import _normalized as requote_uri
 from requests.sessions import default_headers
 
 

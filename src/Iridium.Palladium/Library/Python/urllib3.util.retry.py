@@ -11,6 +11,7 @@ class Retry:
                  raise_on_redirect=True, raise_on_status=True, respect_retry_after_header=True, backoff_jitter=0,
                  method_whitelist=...):
         self.total, self.connect, self.read, self.status = total, connect, read, status
+        self.redirect, self.raise_on_redirect = redirect, raise_on_redirect and redirect is not False and total is not False
         self.allowed_methods = allowed_methods if method_whitelist is ... else method_whitelist
         self.status_forcelist, self.raise_on_status = status_forcelist or set(), raise_on_status
         self.backoff_factor, self.backoff_max = backoff_factor, backoff_max
