@@ -75,6 +75,14 @@ internal sealed class LibraryCheck(
             Check(inside);
         foreach (GlobalUse use in importer.Names.GlobalUses)
             Check(use);
+        // A module can have any name, as after `from os import path`, or be imported in a function.
+        var origins = new Origins(importer, IsPythonName);
+        foreach ((Expression.Attribute attribute, Scope scope) in importer.Names.Attributes)
+        {
+            string? owner = IsCalled(scope) ? origins.Of(attribute.Value, scope) : null;
+            if (owner is not null && LibrarySources.Has(owner) && !UnsupportedApis.Has(owner, attribute.Id))
+                CheckMember(owner, attribute.Id, attribute.Span);
+        }
         CheckStarImport();
         var calls = new HostCallCheck(importer, find);
         // Check all functions, because those that the program never calls can be called by the host.
@@ -273,13 +281,15 @@ internal sealed class LibraryCheck(
                 findings.Add(SourceErrorKind.PermissionError, use.Span, message);
         }
         else if (ModuleOf(use.Name) is { } named && IsLibrary(named))
-        {
-            string module = use.Part is null ? named : $"{named}.{use.Part}";
-            if (!LacksMember(module, use.Member) || !_reported.Add(use.Span.End))
-                return;
-            string message = ErrorMessages.NoModuleMember(module, use.Member);
-            findings.Add(SourceErrorKind.AttributeError, use.Span, message, HintForMember(module, use.Member));
-        }
+            CheckMember(use.Part is null ? named : $"{named}.{use.Part}", use.Member, use.Span);
+    }
+
+    private void CheckMember(string module, string member, Span span)
+    {
+        if (!LacksMember(module, member) || !_reported.Add(span.End))
+            return;
+        string message = ErrorMessages.NoModuleMember(module, member);
+        findings.Add(SourceErrorKind.AttributeError, span, message, HintForMember(module, member));
     }
 
     /// <summary>A host module is checked in every function, because the host can call any of them.</summary>
@@ -407,10 +417,11 @@ internal sealed class LibraryCheck(
     private bool MayComeFromStarImport(SourceModule exporter, string name)
     {
         importer.Errors.Source.Spend(exporter.StarSources.Length);
-        return exporter.IsLibrary
-            || exporter.StarSources.Any(source =>
-                find(source) is not { IsLibrary: false, Names.HasStarImport: false } || HasMember(source, name)
-            );
+        return exporter.StarSources.Any(source =>
+            find(source) is not { Names.HasStarImport: false } other
+            || other.IsLibrary != exporter.IsLibrary
+            || HasMember(source, name)
+        );
     }
 
     /// <summary>Whether a scope's code can run, because its enclosing functions are referenced somewhere.</summary>

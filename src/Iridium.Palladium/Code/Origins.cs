@@ -102,6 +102,9 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
             "inspect.signature" => "inspect.Signature()",
             "logging.getLogger" => "logging.Logger()",
             "re.compile" => "re.Pattern()",
+            "urllib3.request" or "urllib3.PoolManager().request" => "urllib3.HTTPResponse()",
+            _ when ModuleFiles.IsReplaced(function) && ConnectionReader.UrlPositionOf(function) >= 0 =>
+                $"{function.Split('.')[0]}.Response()",
             _ => function.TrimEnd(Derived) + "()",
         };
 

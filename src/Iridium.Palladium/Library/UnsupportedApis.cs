@@ -4,9 +4,9 @@ namespace Iridium.Palladium.Library;
 
 /// <summary>
 /// The CPython APIs that the supported modules lack. A test generates <c>UnsupportedApis.txt</c> by probing the library
-/// for everything that CPython has. Each row has a module or class followed by members, such as <c>cast</c>, and
-/// keywords, such as <c>tobytes(order=)</c>. A row such as <c>decimal.*</c> lists a module's methods whose names occur
-/// nowhere else in the library.
+/// for everything that CPython and the HTTP clients' originals have. Each row has a module or class followed by
+/// members, such as <c>cast</c>, and keywords, such as <c>tobytes(order=)</c>. A row such as <c>decimal.*</c> lists a
+/// module's methods whose names occur nowhere else in the library.
 /// </summary>
 internal static class UnsupportedApis
 {

@@ -11,6 +11,8 @@ public sealed class FakeHttpTests
     [InlineData("import httpx\nhttpx.Client(cert='a.pem')")]
     [InlineData("import urllib3\nurllib3.ProxyManager('https://a')")]
     [InlineData("import urllib3\nurllib3.PoolManager(cert_reqs='CERT_NONE')")]
+    [InlineData("import urllib3\npool = urllib3.PoolManager()\npool.connection_from_url('https://a')")]
+    [InlineData("import httpx\nhttpx.get('https://a').num_bytes_downloaded")]
     public void What_the_clients_lack_is_an_error_before_the_program_runs(string source) =>
         Assert.Contains("its own requests, httpx and urllib3", Assert.Single(PythonScript.Compile(source).Errors).Hint);
 

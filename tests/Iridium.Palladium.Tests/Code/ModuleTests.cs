@@ -85,6 +85,21 @@ public sealed class ModuleTests
         Assert.Equal(error, PythonScript.Compile(source).Errors.SingleOrDefault()?.Message);
 
     [Theory]
+    [InlineData("from os import path\npath.joinn('a')", "module 'os.path' has no attribute 'joinn'")]
+    [InlineData("from iridium import http\nhttp.gett('a')", "module 'iridium.http' has no attribute 'gett'")]
+    [InlineData("def f():\n    import csv\n    csv.readr\nf()", "module 'csv' has no attribute 'readr'")]
+    [InlineData("import tokenize\ntokenize.NAME, tokenize.NAMES", "module 'tokenize' has no attribute 'NAMES'")]
+    [InlineData("import urllib3\nurllib3.util.retry.Try", "module 'urllib3.util.retry' has no attribute 'Try'")]
+    [InlineData("import requests\nr = requests.get('a')\nr.next", "requests.Response.next is not available in Iridium")]
+    [InlineData("from httpx import URL\nURL('a').raw", "httpx.URL.raw is not available in Iridium")]
+    [InlineData("import requests\nr = requests.get('a')\nr.history, r.request.body, r.json().next", null)]
+    [InlineData("import httpx\nif hasattr(httpx.URL, 'raw'): httpx.URL('a').raw", null)]
+    [InlineData("import httpx\ntry: httpx.URL('a').raw\nexcept AttributeError: pass", null)]
+    [InlineData("from os import path\ntry: path.joinn\nexcept AttributeError: pass", null)]
+    public void A_name_that_the_library_lacks_is_rejected_unless_it_is_guarded(string source, string? error) =>
+        Assert.Equal(error, PythonScript.Compile(source).Errors.SingleOrDefault()?.Message);
+
+    [Theory]
     [InlineData("from lib.deep.util import U\nprint(U)")]
     [InlineData("from lib.deep import util\nprint(util.U)")]
     [InlineData("import lib.deep.util\nprint(lib.deep.util.U)")]

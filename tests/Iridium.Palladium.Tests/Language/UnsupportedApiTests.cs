@@ -19,7 +19,8 @@ public sealed class UnsupportedApiTests
             program.Append($"import {module}\n[{module}]\n");
         // Nothing is rejected inside a try statement.
         program.Append("try:\n");
-        foreach (string[] row in File.ReadLines(Stored("cpython-members.txt")).Select(line => line.Split(" | ")))
+        var rows = File.ReadLines(Stored("cpython-members.txt")).Concat(File.ReadLines(Stored("client-members.txt")));
+        foreach (string[] row in rows.Select(line => line.Split(" | ")))
             program.Append($"    compare('{row[0]}', lambda: {row[1]}, '{row[2]}')\n");
         string found = ScriptRunner.Run($"{program}except AttributeError: raise\nconclude()");
 
@@ -110,6 +111,7 @@ public sealed class UnsupportedApiTests
             .. File.ReadLines(Stored("cpython-names.txt"))
                 .Select(row => row.Split(':')[0])
                 .Where(owner => owner[^1] != '.'),
+            .. "httpx requests requests.adapters urllib3 urllib3.util urllib3.util.retry".Split(' '),
         ];
 
     private static string Stored(string file) => Path.Combine(AppContext.BaseDirectory, "Language", file);

@@ -15,6 +15,14 @@ def rejects(function, keyword):
     return False
 
 
+def has(sample, name):
+    """A property of an empty object can fail, as `ok` of a response without a status does."""
+    try:
+        return hasattr(sample, name)
+    except TypeError:
+        return True
+
+
 def compare(owner, make, members):
     try:
         sample = make()
@@ -26,7 +34,7 @@ def compare(owner, make, members):
     missing = []
     for member in members.split():
         name, _, keywords = member.rstrip(")").partition("(")
-        if hasattr(sample, name):
+        if has(sample, name):
             there.add(name)
             missing += [f"{name}({one}=)" for one in keywords.split(",") if one and rejects(getattr(sample, name), one)]
         else:
@@ -40,5 +48,6 @@ def compare(owner, make, members):
 
 def conclude():
     for module, names in methods.items():
-        if names - there:
+        # The clients' names, such as as_dict and get_connection, are too common to reject on any object.
+        if names - there and module not in ("httpx", "requests", "urllib3"):
             print(f"{module}.*", *sorted(names - there))
