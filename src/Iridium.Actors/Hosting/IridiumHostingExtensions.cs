@@ -476,7 +476,14 @@ public static partial class IridiumHostingExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrWhiteSpace(location, parameter);
-        builder.Services.Configure<IridiumOptions>(options => options.Store.Location = location);
+        const string Advice = "Use only one of UseSqlite(), UsePostgreSql() and the option Store.Location, once.";
+        builder.Services.Configure<IridiumOptions>(options =>
+        {
+            // Only a test means to replace its application's store. Anyone else would start with the wrong one.
+            if (options.Store.Location is [_, ..] first && first != location && location != ":memory:")
+                throw new InvalidOperationException($"The store already has a location. {Advice}");
+            options.Store.Location = location;
+        });
         return builder;
     }
 

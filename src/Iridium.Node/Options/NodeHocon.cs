@@ -59,7 +59,7 @@ internal static class NodeHocon
             if (!file.HasPath(TransportKey))
                 chosen[TransportKey] = "Iridium.Node.Hosting.TlsTransport, iridium";
         }
-        if (!file.HasPath(StoreMembershipKey) && FindsClusterInStore(options, file))
+        if (FindsClusterInStore(options, file) && !file.HasPath(StoreMembershipKey))
             chosen[StoreMembershipKey] = "on";
         // The nodes of `iridium dev` start at once and compete for the cores, and their peer is known to be running.
         if (!file.HasPath(JoinTimeoutKey) && IsDevChild)
@@ -73,18 +73,20 @@ internal static class NodeHocon
         return ConfigurationFactory.ParseString(hocon).WithFallback(file).WithFallback(ReferenceConfig.AkkaOverrides);
     }
 
+    /// <exception cref="UserErrorException">The store's location is invalid, with any other options.</exception>
     private static bool FindsClusterInStore(NodeSettings options, Config file)
     {
         try
         {
-            return options is { DaemonMode: true, Join: null, StartCluster: false, Store: { } store }
-                && file.GetStringList("akka.cluster.seed-nodes").Count == 0
-                && IridiumStore.IsPostgreSql(store);
+            return options.Store is { } store
+                && IridiumStore.IsPostgreSql(store)
+                && options is { DaemonMode: true, Join: null, StartCluster: false }
+                && file.GetStringList("akka.cluster.seed-nodes").Count == 0;
         }
-        catch (StoreUnavailableException)
+        catch (StoreUnavailableException invalid)
         {
-            // An invalid location is reported when the store is opened.
-            return false;
+            const string Where = "--store or iridium.store.location";
+            throw new UserErrorException(invalid.Message, Where, "correct this and try again", ExitCode.NotStarted);
         }
     }
 

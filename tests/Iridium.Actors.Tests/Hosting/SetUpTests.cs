@@ -6,6 +6,7 @@ using Iridium.Actors.Engine.Node;
 using Iridium.Actors.Engine.Store;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 
 namespace Iridium.Actors.Tests.Hosting;
 
@@ -118,6 +119,27 @@ public sealed class SetUpTests : IDisposable
 
         Assert.Contains("Host=", error.Message);
         Assert.DoesNotContain(location, error.Message);
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_second_location_does_not_replace_the_first(bool isServer)
+    {
+        IIridiumBuilder iridium = AddIridium().UseSqlite(Store);
+        _ = isServer ? iridium.UsePostgreSql("Host=db;Password=s3cret") : iridium.UseSqlite(_folder.File("other.db"));
+
+        string message = await FailToStartAsync();
+
+        Assert.Contains("already has a location", message);
+        Assert.DoesNotContain("s3cret", message);
+    }
+
+    [Fact]
+    public void A_store_in_memory_replaces_that_of_the_application()
+    {
+        AddIridium().UseInMemoryStore();
+        using IHost host = _builder.Build();
+
+        Assert.Equal(":memory:", host.Services.GetRequiredService<IOptions<IridiumOptions>>().Value.Store.Location);
     }
 
     private static int FindFreePort()

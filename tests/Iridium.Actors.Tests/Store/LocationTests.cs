@@ -40,6 +40,10 @@ public sealed class LocationTests
     [InlineData("host=db user=app password=s3cret", "semicolons")]
     [InlineData("Host=db;Database=shop Password=s3cret", "semicolons")]
     [InlineData("Data Source=shop.db", "'Data Source' is unknown")]
+    [InlineData("db", "host name")]
+    [InlineData("hidden.example.com", "host name")]
+    [InlineData("10.0.0.5:5432", "host name")]
+    [InlineData("app:s3cret@db/shop", "host name")]
     [InlineData("$(DATABASE_URL)", "variable")]
     [InlineData("${DATABASE_URL}", "variable")]
     [InlineData("mysql://app:s3cret@db/shop", "scheme")]
@@ -59,6 +63,8 @@ public sealed class LocationTests
 
     [Theory]
     [InlineData("shop.db")]
+    [InlineData("shop.SQLite3")]
+    [InlineData("./shop")]
     [InlineData("data/env=prod/shop.db")]
     [InlineData("./$shop.db")]
     public void Anything_else_is_a_file(string path) =>

@@ -42,6 +42,19 @@ public sealed class StoreCommandTests
         Assert.DoesNotContain("secret", error.Errors[0].ToText());
     }
 
+    [Fact]
+    public async Task A_node_reports_a_host_name_as_a_mistake_in_its_options()
+    {
+        using var folder = new TemporaryFolder();
+
+        var error = await Assert.ThrowsAsync<UserErrorException>(() =>
+            RunAsync("--daemon-mode", "--start-cluster", "--store", "localhost", "--data-root-dir", folder.Path)
+        );
+
+        Assert.Equal(ExitCode.NotStarted, error.Code);
+        Assert.Contains("looks like a host name", error.Errors[0].ToText());
+    }
+
     private static async Task<string> RunAsync(params string[] words)
     {
         var output = new StringWriter();

@@ -59,6 +59,9 @@ internal sealed partial class StoreLocation(SqlDialect dialect, string target, s
                 throw Invalid("its URL scheme must be followed by '://'");
             if (IsConnectionString(location))
                 return ForPostgreSql(ParseSettings(location));
+            // As a file, "db:5432" would be an empty store, and "app:password@db" would put a password in its name.
+            if (Regex.IsMatch(location, @"(?i)^([^/\\]+(?<!\.(db|sqlite)3?)$|[^/\\]{2,}[:@])"))
+                throw Invalid("it looks like a host name (to name such a file, begin with './')");
             string path = Path.GetFullPath(location);
             return new StoreLocation(SqlDialect.Sqlite, path, path);
         }
@@ -138,9 +141,7 @@ internal sealed partial class StoreLocation(SqlDialect dialect, string target, s
             || MentionsPassword(settings.Database)
             || MentionsPassword(settings.Username);
         if (hasMergedSettings)
-        {
             throw Invalid("its settings are not separated by semicolons");
-        }
         SetDefault("Maximum Pool Size", Math.Max(16, settings.MinPoolSize));
         SetDefault("Timeout", 4);
         SetDefault("Application Name", "Iridium");
