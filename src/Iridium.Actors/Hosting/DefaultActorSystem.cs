@@ -58,7 +58,8 @@ internal sealed class DefaultActorSystem(IServiceProvider application) : IHosted
 
     private void Configure(AkkaConfigurationBuilder akka)
     {
-        akka.AddHocon("akka.stdout-loglevel = off", HoconAddMode.Prepend)
+        // Akka.Cluster's own actors leave dead letters at a graceful stop, and no actor here is the application's.
+        akka.AddHocon("akka.stdout-loglevel = off\nakka.log-dead-letters = off", HoconAddMode.Prepend)
             .AddHocon(TicklessScheduler.Hocon, HoconAddMode.Prepend)
             .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
             .WithNode(application);

@@ -124,10 +124,11 @@ internal static class ProgramCommands
         // Only an active program knows its pending calls.
         string pending = program.Node is null ? "" : $", {program.Pending:N0} pending";
         string unseen = $"{ClientSession.Count(program.OpenFailures, "failure")} that no caller has seen";
+        string kind = program.Kind == ProgramKind.OneShot ? "one-shot" : program.Kind.ToName();
         string facts = ClientSession.Facts([
             ("Program", program.Id),
             ("Status", ListCommand.StatusOf(program) + (program.Detail is { } detail ? $" ({detail})" : "")),
-            ("Kind", $"{program.Kind.ToName()}, {(isDurable ? "durable" : "in memory")}"),
+            ("Kind", $"{kind}, {(isDurable ? "durable" : "in memory")}"),
             ("Code", program.File + version),
             ("Rejected", program.Rejection is { } upgrade ? $"version {upgrade.Version}: {upgrade.Reason}" : null),
             ("Labels", pairs.Length > 0 ? string.Join(", ", pairs) : null),

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
@@ -6,6 +7,7 @@ using Iridium.Actors.Engine.Node;
 using Iridium.Actors.Engine.Store;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace Iridium.Actors.Tests.Hosting;
@@ -142,6 +144,23 @@ public sealed class SetUpTests : IDisposable
         Assert.Equal(":memory:", host.Services.GetRequiredService<IOptions<IridiumOptions>>().Value.Store.Location);
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_graceful_stop_logs_no_dead_letter(bool isClustered)
+    {
+        IIridiumBuilder iridium = AddIridium();
+        if (isClustered)
+            iridium.UseCluster("127.0.0.1", FindFreePort());
+        var log = new Log();
+        _builder.Logging.AddProvider(log);
+        using IHost host = _builder.Build();
+        await host.StartAsync();
+        await DoubleAsync(host, 21);
+
+        await host.StopAsync();
+
+        Assert.All(log.Lines, line => Assert.False(line.Contains("dead letter"), line));
+    }
+
     private static int FindFreePort()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
@@ -178,5 +197,26 @@ public sealed class SetUpTests : IDisposable
     {
         using IHost host = _builder.Build();
         return (await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync())).Message;
+    }
+
+    private sealed class Log : ILoggerProvider, ILogger
+    {
+        public ConcurrentQueue<string> Lines { get; } = [];
+
+        public ILogger CreateLogger(string categoryName) => this;
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        IDisposable? ILogger.BeginScope<T>(T state) => null;
+
+        void ILogger.Log<T>(
+            LogLevel level,
+            EventId id,
+            T state,
+            Exception? error,
+            Func<T, Exception?, string> format
+        ) => Lines.Enqueue(format(state, error));
+
+        public void Dispose() { }
     }
 }

@@ -151,7 +151,7 @@ public sealed class ReplActorTests
         at = await node.Screen.Shows("Canceled.\n[>>> ]", at);
         at = await node.Type("!spawn nap.py", "node1/1 | tired", at);
         at = await node.Type("!query node1/1 hours * 111", "888\n", at);
-        await node.Type("!describe node1/1", "oneShot, in memory", at);
+        await node.Type("!describe node1/1", "one-shot, in memory", at);
     }
 
     /// <summary>A remote shell is such a session too, and has no authentication.</summary>
