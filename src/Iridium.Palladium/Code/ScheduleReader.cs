@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Globalization;
 using System.Text.Json;
 using Iridium.Actors;
 using Iridium.Palladium.Errors;
@@ -108,16 +109,11 @@ internal sealed class ScheduleReader(SourceModule module, Origins origins, Immut
             return null;
         if (SettingOf(expression, "str", isField ? "int" : "ZoneInfo") is { } value)
             return value.ToString();
-        if (
-            isField
-            && expression is Expression.Attribute { Id: "hour" or "minute" } part
-            && SettingOf(part.Value, "time") is { } time
-        )
-            return $"{time}".Split(':')[part.Id == "hour" ? 0 : 1] switch
-            {
-                ['0', var digit] => $"{digit}",
-                var digits => digits,
-            };
+        if (isField && expression is Expression.Attribute part && SettingOf(part.Value, "time") is { } chosen)
+        {
+            var time = TimeOnly.Parse($"{chosen}", CultureInfo.InvariantCulture);
+            return part.Id is "hour" or "minute" ? $"{(part.Id == "hour" ? time.Hour : time.Minute)}" : null;
+        }
         return origins.ValueOf(expression) switch
         {
             Expression.Constant { Value: string text } => text,

@@ -8,7 +8,7 @@ using Iridium.Palladium.Library.Modules.Dates;
 namespace Iridium.Palladium.Code;
 
 /// <summary>One <c>setting()</c> of a module. Its values are JSON, as <see cref="Fit"/> returns them.</summary>
-/// <param name="Type">One of <see cref="Types"/>: that of the value, or of a list's items.</param>
+/// <param name="Type">The name of one of <see cref="Classes"/>: that of the value, or of a list's items.</param>
 /// <param name="Choices">The values of a <c>Literal</c>; otherwise empty.</param>
 internal sealed record Setting(
     string Name,
@@ -41,16 +41,17 @@ internal sealed record Setting(
     /// </summary>
     public const int FirstIndex = -1_000_000;
 
-    public static readonly ImmutableArray<string> Types =
+    /// <summary>The types that a setting can have, each with its module.</summary>
+    public static readonly ImmutableArray<string> Classes =
     [
-        "str",
-        "int",
-        "float",
-        "bool",
-        "Decimal",
-        "Url",
-        "ZoneInfo",
-        "time",
+        "builtins.str",
+        "builtins.int",
+        "builtins.float",
+        "builtins.bool",
+        "decimal.Decimal",
+        "iridium.Url",
+        "zoneinfo.ZoneInfo",
+        "datetime.time",
     ];
 
     /// <summary>Whether its value cannot be <see cref="Empty"/>. Its default can, and then needs a choice.</summary>
@@ -101,7 +102,7 @@ internal sealed record Setting(
     public bool IsValid =>
         Name.Length is > 0 and <= MaxNameLength
         && Description.Length <= MaxDescriptionLength
-        && Types.Contains(Type)
+        && Classes.Any(one => one.Split('.')[1] == Type)
         && Choices.Length <= MaxChoices
         && Choices.Concat([Minimum, Maximum]).All(item => item is null || Item.Fit(item) == item)
         && (Fit(Default) == Default || IsRequired && Default == Empty)

@@ -28,19 +28,6 @@ internal sealed class SettingReader(SourceModule module)
 
     private static readonly string[] Parameters = ["default", "description", "required", "min", "max"];
 
-    /// <summary>The origin of each of <see cref="Setting.Types"/>.</summary>
-    private static readonly string[] Classes =
-    [
-        "builtins.str",
-        "builtins.int",
-        "builtins.float",
-        "builtins.bool",
-        "decimal.Decimal",
-        "iridium.Url",
-        "zoneinfo.ZoneInfo",
-        "datetime.time",
-    ];
-
     private readonly Origins _origins = new(module, name =>
         name is Package or "decimal" or "typing" or "zoneinfo" or "datetime"
     );
@@ -179,25 +166,18 @@ internal sealed class SettingReader(SourceModule module)
                 "min= and max= must be numbers or times of the setting's type, and min= cannot exceed max=",
                 "write them as in setting(7, \"Days\", min=1, max=90)"
             );
-        return given is null || bounded.IsMissing(json)
-            ? bounded with
-            {
-                Default = bounded.Empty,
-            }
-            : WithDefault(bounded, given, inferred);
+        if (given is null || bounded.IsMissing(json))
+            return bounded with { Default = bounded.Empty };
+        return WithDefault(bounded, given, inferred);
     }
 
     private Setting? WithDefault(Setting setting, Expression given, string inferred)
     {
         (string name, string json) = (setting.Name, setting.Default);
         // JSON cannot tell these apart, but Python does: "2.50" is no Decimal, and 0.1 is not exactly one.
+        static bool IsObject(string type) => type is "Decimal" or "ZoneInfo" or "time";
         bool isOtherType =
-            inferred != setting.Type
-            && (setting.Type, inferred)
-                is
-                    ("Decimal" or "ZoneInfo" or "time", "str" or "float")
-                    or
-                    (_, "Decimal" or "ZoneInfo" or "time");
+            inferred != setting.Type && (IsObject(inferred) || IsObject(setting.Type) && inferred is "str" or "float");
         if (!isOtherType && setting.Fit(json) is { } fitted)
             return setting with { Default = fitted };
         return Reject(
@@ -205,7 +185,7 @@ internal sealed class SettingReader(SourceModule module)
             isOtherType
                 ? $"the default of `{name}` is a {inferred}, but its type is {setting.Type}"
                 : $"the default of `{name}` {setting.Explain(json)}",
-            setting.Type is "Decimal" or "ZoneInfo" or "time"
+            IsObject(setting.Type)
                 ? "write it as in Decimal(\"2.50\"), ZoneInfo(\"UTC\") or time(8, 30)"
                 : "change the default, or the type"
         );
@@ -330,8 +310,8 @@ internal sealed class SettingReader(SourceModule module)
                 ("typing.Literal", _) => WithChoices(setting, [index]),
                 _ => null,
             };
-        if (Classes.Contains(OriginOf(hint)))
-            return setting with { Type = OriginOf(hint)!.Split('.')[1] };
+        if (OriginOf(hint) is { } origin && Setting.Classes.Contains(origin))
+            return setting with { Type = origin.Split('.')[1] };
         if (hint is not Expression.Name name)
             return null;
         return WithType(setting, Aliases[name.Id].LastOrDefault()?.Value ?? _origins.ValueOf(name), depth + 1);
@@ -362,7 +342,7 @@ internal sealed class SettingReader(SourceModule module)
             Expression.Name name when module.Names.Binding.Contains(name.Id) => null,
             Expression.Name { Id: "Literal" or "List" or "Final" or "Annotated" } name
                 when module.StarSources.Contains("typing") => $"typing.{name.Id}",
-            Expression.Name name => Array.Find(Classes, one =>
+            Expression.Name name => Setting.Classes.FirstOrDefault(one =>
                 one.Split('.') is [var source, var id] && id == name.Id && module.StarSources.Contains(source)
             ) ?? $"builtins.{name.Id}",
             _ => null,
