@@ -4,6 +4,7 @@ using System.Text.Json;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Routes;
 using Iridium.Palladium;
+using Iridium.Palladium.Code;
 using Iridium.Palladium.Errors;
 using Microsoft.AspNetCore.WebUtilities;
 using static System.FormattableString;
@@ -63,7 +64,7 @@ internal sealed class AutomationTools(ApiClient api)
         // These come last, because only they can be long enough to be cut. The guide stands for Iridium's own.
         foreach ((string file, string text) in (await api.GetAsync<SourceFile[]>("/stubs")).Value)
             if (!file.StartsWith("iridium/", StringComparison.Ordinal) || file == HostFunctions.EventStubFile)
-                Write($"\n## {file}\n```pyi\n{text.Trim()}\n```");
+                Write($"\n## {file}\n```pyi\n{text.Split(HostModule.ContractStart)[0].Trim()}\n```");
         return _result.ToString();
     }
 
@@ -103,15 +104,21 @@ internal sealed class AutomationTools(ApiClient api)
     [Description("Returns the latest logged events with their data, and what the automations did with each.")]
     public async Task<string> FindEventsAsync(
         [Description("Only events of exactly this type, such as ticket.created.")] string? type = null,
-        [Description("Only events about this subject, such as a ticket's id.")] string? subject = null
+        [Description("Only events about this subject, such as a ticket's id.")] string? subject = null,
+        [Description("The value that the previous result has named, for earlier events.")] string? page = null
     )
     {
-        Dictionary<string, string?> query = new() { ["type"] = type, ["subject"] = subject };
+        Dictionary<string, string?> query = new()
+        {
+            ["type"] = type,
+            ["subject"] = subject,
+            ["after"] = page,
+        };
         string path = QueryHelpers.AddQueryString($"/events?newestFirst&limit={MaxEvents}", query);
         Page<LoggedEvent> events = (await api.GetAsync<Page<LoggedEvent>>(path)).Value;
         if (events.Items.Count == 0)
             return "No logged event matches. describe lists the types, and try_draft can run a sample of one.";
-        Write($"The latest events come first. {Untrusted}");
+        Write($"The events that were published last come first. {Untrusted}");
         foreach (LoggedEvent one in events.Items)
         {
             Write($"\n{Format(one.Time)} {one.Type}, subject {Quote(one.Subject)}, id {Quote(one.Id)}");
@@ -120,7 +127,7 @@ internal sealed class AutomationTools(ApiClient api)
             foreach (string run in await ListAsync<RunDescription>(runs, Summarize))
                 Write($"  run: {run}");
         }
-        string more = events.Next is null ? "" : "There are more: give a type or a subject to see others. ";
+        string more = events.Next is null ? "" : $"There are more: give {Quote(events.Next)} as `page`. ";
         return Finish($"{more}To run a script on one event, give its id to try_draft as `event`.");
     }
 
@@ -225,6 +232,9 @@ internal sealed class AutomationTools(ApiClient api)
         $"{one.Function}() of {one.Deployment}: {one.Status.ToName()}"
         + ((one.Reason ?? one.Result) is { } outcome and not "None" ? $", {Quote(Excerpt.Of(outcome))}" : "");
 
+    private static string Summarize(BacktestStep one) =>
+        $"{Format(one.At)}{(one.IsAhead ? " (if nothing else happens)" : "")} {one.Kind.ToName()}: {one.Text}";
+
     private async Task<PlanResult> PlanAsync(string name, string source, Dictionary<string, object?>? settings)
     {
         var body = new DeployRequest(source) { KeepFiles = true, Settings = settings };
@@ -257,6 +267,8 @@ internal sealed class AutomationTools(ApiClient api)
             Write("\nA deploy would be rejected because of the failures above.");
         if (plan.Plan.Backtest is { TotalSubjects: 0 })
             Write("\nNo logged event is for this script. To run a sample, give its type as `event`.");
+        else if (plan.Plan.Backtest is { Subjects: > MaxTimelines } backtest)
+            Write($"\nThe counts are of all {backtest.Subjects} subjects. These are examples; `event` tries another.");
         foreach (BacktestTimelines one in plan.Plan.Backtest?.Timelines.Take(MaxTimelines) ?? [])
         {
             if (plan.Plan.FromVersion > 0)
@@ -266,7 +278,7 @@ internal sealed class AutomationTools(ApiClient api)
     }
 
     private void WriteSteps(string title, IEnumerable<BacktestStep> steps) =>
-        WriteList(title, [.. steps.Select(step => $"{Format(step.At)} {step.Kind.ToName()}: {step.Text}")]);
+        WriteList(title, [.. steps.Select(Summarize)]);
 
     /// <summary>A model would propose a source that was cut as if it were whole.</summary>
     private void WriteSource(string title, string source) =>

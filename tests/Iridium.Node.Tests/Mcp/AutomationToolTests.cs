@@ -116,7 +116,9 @@ public sealed class AutomationToolTests(McpApplication app) : IClassFixture<McpA
         string one = await CallAsync("find_events", new { subject = "t-0" });
 
         Assert.InRange(all.Length, 10_000, 25_000);
-        Assert.Contains("There are more", all);
+        string page = all.Split("There are more: give \"")[1].Split('"')[0];
+        Assert.Contains("subject \"t-0\"", await CallAsync("find_events", new { type = "ticket.created", page }));
+        Assert.DoesNotContain("subject \"t-0\"", all);
         Assert.Contains("run: thank() of thank", one);
         Assert.DoesNotContain("t-1", one);
         Assert.DoesNotContain("\n# New", one);

@@ -291,7 +291,7 @@ internal static class ServiceScenarios
         return [added, $"{isAccepted}", await ledger.CallAsync("state")];
     }
 
-    /// <summary>A move that a later one has overtaken ends, and does not restart the program until it times out.</summary>
+    /// <summary>A move that a later one has overtaken ends at once. It must not keep restarting the program.</summary>
     private static async Task<string[]> CrossMovesAsync(ScenarioRun run)
     {
         ScenarioProgram ledger = await run.StartAsync("ledger", Ledger);
