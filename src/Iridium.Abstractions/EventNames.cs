@@ -21,7 +21,8 @@ internal static class EventNames
     /// <summary>Only the node publishes types with this prefix, and only a pattern that has it matches them.</summary>
     public const string SystemPrefix = "iridium.";
 
-    public const string Failing = "iridium.deployment.failing",
+    public const string Enabled = "iridium.deployment.enabled",
+        Failing = "iridium.deployment.failing",
         Stalled = "iridium.deployment.stalled",
         Recovered = "iridium.deployment.recovered",
         NearlyFull = "iridium.tenant.nearly_full";
@@ -40,7 +41,7 @@ internal static class EventNames
         SampledAskSource = "/hooks/sample",
         EmptyAskSource = "/hooks/no-data";
 
-    public static IReadOnlyList<string> HealthTypes { get; } = [Failing, Stalled, Recovered, NearlyFull];
+    public static IReadOnlyList<string> HealthTypes { get; } = [Failing, Stalled, Recovered, NearlyFull, Enabled];
 
     public static bool IsSystem(string type) => type.StartsWith(SystemPrefix, StringComparison.Ordinal);
 

@@ -8,6 +8,12 @@ namespace Iridium.Actors;
 public sealed record HealthEvent
 {
     /// <summary>
+    /// A deployment has its first version, or is no longer disabled. The data has <c>deployment</c>. To bring it up to
+    /// date, publish events that name it in <see cref="IridiumEvent.Deployment"/>.
+    /// </summary>
+    public const string Enabled = EventNames.Enabled;
+
+    /// <summary>
     /// A group of failures has got its first open one. The data has <c>deployment</c>, <c>group</c>, <c>exception</c>,
     /// <c>file</c> and <c>line</c>.
     /// </summary>

@@ -9,6 +9,9 @@ namespace Iridium.Runtime.Failures;
 /// <remarks>They have no message and no program's name, because erasing a subject would not reach them.</remarks>
 internal static class HealthEvents
 {
+    public static StoredEvent Enabled(string deployment) =>
+        Create(EventNames.Enabled, deployment, depth: 0, new() { ["deployment"] = deployment });
+
     /// <param name="depth">That of the call which has failed.</param>
     public static StoredEvent Failing(string deployment, string group, string type, SourceLocation place, int depth) =>
         Create(
@@ -43,7 +46,7 @@ internal static class HealthEvents
     /// <summary>Returns whether an event is kept from a deployment that subscribes to its type.</summary>
     /// <remarks>Other loops end with a failure. Here, that failure would cause the next event.</remarks>
     public static bool Skips(StoredEvent published, string deployment) =>
-        published.Type is EventNames.Failing or EventNames.Stalled or EventNames.Recovered
+        published.Type is EventNames.Enabled or EventNames.Failing or EventNames.Stalled or EventNames.Recovered
         && (published.Subject == deployment || published.Depth >= StoredEvent.MaxDepth);
 
     private static StoredEvent Create(string type, string subject, int depth, JsonObject data) =>

@@ -35,7 +35,7 @@ public sealed class BacktestBudgetTests
         ProgramRecord instance = (await store.FindProgramAsync(rules.Id))!;
         StoredVersion draft = await node.Services.Catalog.GetVersionAsync(tenant, instance.Origin.Template.Hex);
         ILookup<string, EventOutline> events = await new BacktestQueries(store.Database, tenant)
-            .ReadBackwardAsync(new EventQuery(), CancellationToken.None)
+            .ReadBackwardAsync(new EventQuery { Type = "issued" }, CancellationToken.None)
             .ToLookupAsync(logged => logged.Header.Subject);
         var log = new BacktestLog([.. events.Select(subject => subject.Key)], events);
         SemaphoreSlim batches = node.Services.Tenants[tenant].BacktestBatches;

@@ -230,7 +230,7 @@ public sealed class BacktestTests : IAsyncLifetime
         Backtest backtest = await _app.BacktestAsync(Plain("publish('counted', None, subject='customer')") + Counter);
 
         Assert.Equal((15, 1), (backtest.Draft.Effects["publish"], backtest.Draft.Effects["books.mail"]));
-        Assert.Equal(15, await _app.Client.ListEventsAsync(new()).CountAsync());
+        Assert.Equal(15, await _app.Client.ListEventsAsync().CountAsync(one => one.Type != HealthEvent.Enabled));
     }
 
     [Theory, InlineData(""), InlineData(", per='subject'")]

@@ -104,7 +104,7 @@ public sealed class ChangedHandlersTests : EventTest
         await ForceAsync(first);
         await PublishAsync("go", 1, "a");
         await RunsAsync(RunStatus.Succeeded, 2);
-        string id = (await Client.ListEventsAsync().SingleAsync()).Id;
+        string id = (await ListPublishedAsync().SingleAsync()).Id;
         await PublishAsync("sync", "bad", "a");
         await RunsAsync(RunStatus.Failed, 1);
         await PauseAsync();

@@ -146,7 +146,7 @@ public sealed class EventLogTests : EventTest
         await Client.PublishAsync(new IridiumEvent("unwanted", "hi"u8.ToArray()) { Id = "4" });
         await RunsAsync(RunStatus.Succeeded, 1);
 
-        LoggedEvent[] log = await Client.ListEventsAsync().ToArrayAsync();
+        LoggedEvent[] log = await ListPublishedAsync().ToArrayAsync();
 
         Assert.Equal(["bad", "held", "fine", "aGk="], log.Select(one => $"{one.Data}"));
         Assert.Equal("2", log.Single(one => one.Reason is not null).Id);
@@ -181,7 +181,7 @@ public sealed class EventLogTests : EventTest
         );
         await app.Call("go");
 
-        Assert.Equal("[1]", $"{(await Client.ListEventsAsync().ToListAsync())[2].Data}");
+        Assert.Equal("[1]", $"{(await ListPublishedAsync().ToListAsync())[2].Data}");
     }
 
     [Fact]

@@ -339,7 +339,7 @@ public sealed class EventOrderTests : EventTest
         );
 
         await NotesAsync("got 1");
-        Assert.Equal((1, 1), (Database.Count("iridium_event"), Database.Count("iridium_run")));
+        Assert.Equal((1, 1), (Database.Count("iridium_event WHERE type = 'go'"), Database.Count("iridium_run")));
     }
 
     [Fact]
@@ -356,7 +356,8 @@ public sealed class EventOrderTests : EventTest
         await log.PruneAsync(Database.Scalar("SELECT id FROM iridium_tenant"), DateTimeOffset.UtcNow.AddDays(1));
         await Client.PublishAsync(handled);
 
-        Assert.Equal((1, 1), (Database.Count("iridium_event WHERE data IS NULL"), Database.Count("iridium_run")));
+        // The other id is that of the deploy's event.
+        Assert.Equal((2, 1), (Database.Count("iridium_event WHERE data IS NULL"), Database.Count("iridium_run")));
         await log.SweepAsync(DateTimeOffset.UtcNow.AddDays(100));
         Assert.Equal((1, 1), (Database.Count("iridium_event"), Runs("failed")));
     }

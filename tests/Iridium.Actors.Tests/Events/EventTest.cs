@@ -130,6 +130,10 @@ public abstract class EventTest : IAsyncLifetime
     private protected Task PublishAsync(string type, object? data = null, string? subject = null) =>
         Client.PublishAsync(new IridiumEvent(type, data) { Subject = subject });
 
+    /// <summary>Lists the log without the event that follows each first deploy.</summary>
+    private protected IAsyncEnumerable<LoggedEvent> ListPublishedAsync() =>
+        Client.ListEventsAsync().Where(one => one.Type != HealthEvent.Enabled);
+
     private protected Task ReasonAsync(string part) =>
         Until(async () =>
             await Client.ListEventsAsync(new() { Waiting = true }).AnyAsync(waiting => waiting.Reason!.Contains(part))

@@ -415,7 +415,7 @@ public sealed class EventTests : EventTest
                 .ListEventsAsync(new() { Waiting = true })
                 .AnyAsync(one => one.Reason!.Contains("Event loop"))
         );
-        Assert.Equal(21, Database.Count("iridium_event"));
+        Assert.Equal(21, await ListPublishedAsync().CountAsync());
     }
 
     [Fact]
@@ -539,6 +539,6 @@ public sealed class EventTests : EventTest
 
         await Assert.ThrowsAsync<QuotaExceededException>(() => PublishAsync("sync", new string('x', 1_000_000)));
 
-        Assert.Equal(0, Database.Count("iridium_inbox") + Database.Count("iridium_event"));
+        Assert.Equal(0, Database.Count("iridium_inbox") + await ListPublishedAsync().CountAsync());
     }
 }

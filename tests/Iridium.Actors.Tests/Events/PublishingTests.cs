@@ -55,7 +55,7 @@ public sealed class PublishingTests : EventTest
         }
 
         await NotesAsync("go", "go");
-        Assert.Equal(2 * tenants.Length, Database.Count("iridium_event"));
+        Assert.Equal(2 * tenants.Length, Database.Count("iridium_event WHERE type = 'go'"));
     }
 
     [Fact]

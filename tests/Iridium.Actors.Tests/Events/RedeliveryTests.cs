@@ -139,7 +139,7 @@ public sealed class RedeliveryTests : EventTest
         await RunsAsync(RunStatus.Failed, 2);
         await NotesAsync("other", "other");
         await DeployAsync("app", other + Handler("copy", PerSubject));
-        var first = new RedeliveryOptions { Event = (await Client.ListEventsAsync().FirstAsync()).Id };
+        var first = new RedeliveryOptions { Event = (await ListPublishedAsync().FirstAsync()).Id };
 
         Assert.Equal(0, await RedeliverAsync(first));
         Assert.Equal(1, await RedeliverAsync(first with { Again = true }));
@@ -159,7 +159,7 @@ public sealed class RedeliveryTests : EventTest
         await PublishAllAsync("1");
         await RunsAsync(RunStatus.Succeeded, 1);
         await App.SetStateAsync(DeploymentState.Paused);
-        await RedeliverAsync(new() { Event = (await Client.ListEventsAsync().FirstAsync()).Id, Again = true });
+        await RedeliverAsync(new() { Event = (await ListPublishedAsync().FirstAsync()).Id, Again = true });
 
         await Client.DiscardEventsAsync(new EventQuery { Deployment = "app" });
 
@@ -206,7 +206,7 @@ public sealed class RedeliveryTests : EventTest
         await PublishAllAsync("x");
         await RunsAsync(RunStatus.Failed, 1);
         await DeployAsync("app", source.Replace("1 // 0", "1"));
-        var again = new RedeliveryOptions { Event = (await Client.ListEventsAsync().FirstAsync()).Id, Again = true };
+        var again = new RedeliveryOptions { Event = (await ListPublishedAsync().FirstAsync()).Id, Again = true };
 
         Assert.Equal(0, await RedeliverAsync(All));
         Assert.Equal(1, await RedeliverAsync(again));
@@ -355,7 +355,7 @@ public sealed class RedeliveryTests : EventTest
         await PublishAllAsync("x");
         await RunsAsync(RunStatus.Failed, 1);
         await App.SetStateAsync(DeploymentState.Paused);
-        var again = new RedeliveryOptions { Event = (await Client.ListEventsAsync().FirstAsync()).Id, Again = true };
+        var again = new RedeliveryOptions { Event = (await ListPublishedAsync().FirstAsync()).Id, Again = true };
 
         Assert.Equal(1, await RedeliverAsync(again));
 

@@ -141,7 +141,7 @@ public sealed class WideEventTests : EventTest
             return Task.CompletedTask;
         };
 
-        await Client.GetDeploymentHandle("a").StartRedeliveryAsync(new() { Since = DateTimeOffset.UnixEpoch });
+        await Client.GetDeploymentHandle("a").StartRedeliveryAsync(new() { Subject = "s" });
 
         await Until(() => counts.Contains(10 * Width));
         Assert.Contains(6 * Width, counts);
@@ -177,7 +177,7 @@ public sealed class WideEventTests : EventTest
                 """
             );
         ConcurrentQueue<(long Runs, long OfLogged, long Logged)> states = [];
-        const string Logged = "iridium_event WHERE data IS NOT NULL";
+        const string Logged = "iridium_event WHERE data IS NOT NULL AND subject = 's'";
         _faults.After = operation =>
         {
             if (operation.Name == "delete")
@@ -213,7 +213,7 @@ public sealed class WideEventTests : EventTest
         // A redelivery would repeat the runs that a logged event has lost.
         Assert.All(states, state => Assert.Equal(1920 * state.Logged, state.OfLogged));
         Assert.Equal(0, Database.Count("iridium_run"));
-        Assert.Equal(0, Database.Count("iridium_event WHERE data IS NOT NULL"));
+        Assert.Equal(0, Database.Count(Logged));
     }
 
     private static string HandlersNamed(string prefix) =>

@@ -35,6 +35,7 @@ public sealed class HealthEventTests : EventTest
         await StartNodeAsync();
         ProgramHandle seen = await DeployAsync("app", App + Watcher);
         await DeployAsync("pager", Watcher);
+        await RunsAsync(RunStatus.Succeeded, 1);
         await Assert.ThrowsAsync<Palladium.UncaughtException>(() => seen.Call("first"));
         await seen.Call("ping");
         Assert.Empty(await SweepAsync());
@@ -54,13 +55,42 @@ public sealed class HealthEventTests : EventTest
 
         Assert.Equal("failing failing failing recovered", await SweepAsync());
         await NotesAsync(
+            "pager iridium.deployment.enabled None",
             "app iridium.deployment.failing KeyError",
             "app iridium.deployment.failing ValueError",
             "app iridium.deployment.failing ValueError",
             "app iridium.deployment.recovered None"
         );
-        Assert.Equal(4, Database.Count("iridium_run WHERE event IS NOT NULL"));
+        Assert.Equal(5, Database.Count("iridium_run WHERE event IS NOT NULL"));
         Assert.Equal(0, Database.Count("iridium_inbox WHERE kind = 'health'"));
+    }
+
+    [Fact]
+    public async Task A_first_deploy_and_the_end_of_being_disabled_are_reported_to_other_deployments()
+    {
+        await DeployAsync("pager", Watcher);
+        await DeployAsync("app", App + Watcher);
+        await NotesAsync("app iridium.deployment.enabled None");
+
+        await DeployAsync("app", App);
+        DeploymentState[] states =
+        [
+            DeploymentState.Paused,
+            DeploymentState.Active,
+            DeploymentState.Disabled,
+            DeploymentState.Disabled,
+        ];
+        foreach (DeploymentState state in states)
+            await Client.GetDeploymentHandle("app").SetStateAsync(state);
+        Assert.Equal(["pager", "app"], await EnabledAsync());
+        await Client.GetDeploymentHandle("app").SetStateAsync(DeploymentState.Active);
+        await Client.GetDeploymentHandle("app").SetStateAsync(DeploymentState.Active);
+
+        Assert.Equal(["pager", "app", "app"], await EnabledAsync());
+        await NotesAsync("app iridium.deployment.enabled None");
+
+        ValueTask<string[]> EnabledAsync() =>
+            Client.ListEventsAsync(new() { Type = HealthEvent.Enabled }).Select(one => one.Subject!).ToArrayAsync();
     }
 
     [Fact]
@@ -121,8 +151,8 @@ public sealed class HealthEventTests : EventTest
     public async Task A_tenant_that_cannot_publish_is_told_so_once_a_day()
     {
         FakeTimeProvider time = await RestartWithClockAsync();
-        await DeployAsync("pager", Watcher);
         await DeployAsync("large", $"TEXT = '{Random.Shared.GetHexString(200_000)}'");
+        await DeployAsync("pager", Watcher);
         long stored = (await Store.Database.Storage[Client.Tenant].CountAsync()).Stored;
         await Host.Tenants.SetLimitsAsync(Client.Tenant, new() { MaxStoredBytes = stored * 4 / 3 });
         Assert.Empty(await SweepAsync());
@@ -193,6 +223,7 @@ public sealed class HealthEventTests : EventTest
             await first.DeployAsync("app", App);
             await first.Client.GetProgram("app").Call("ping");
             await Until(() => Database.Count("iridium_store WHERE has_health_handler") == 1);
+            await Until(() => Database.Count("iridium_inbox") == 0);
         }
         await StartNodeAsync();
         await (await FailAsync("a", "first")).DismissFailuresAsync();
@@ -269,7 +300,7 @@ public sealed class HealthEventTests : EventTest
         return program;
     }
 
-    /// <returns>The last word of each type in the tenant's log.</returns>
+    /// <returns>The last word of each type in the tenant's log, except for those of deploys.</returns>
     private async Task<string> SweepAsync(string tenant = ProgramId.DefaultTenant)
     {
         while (
@@ -281,6 +312,6 @@ public sealed class HealthEventTests : EventTest
         )
             await Store.Health.SweepAsync(Host.Services.Clock.Now);
         List<LoggedEvent> log = await Client.ForTenant(tenant).ListEventsAsync().ToListAsync();
-        return string.Join(' ', log.Select(one => one.Type.Split('.')[^1]));
+        return string.Join(' ', log.Select(one => one.Type.Split('.')[^1]).Where(word => word != "enabled"));
     }
 }

@@ -127,7 +127,10 @@ public sealed class StallTests : EventTest
         )
             await store.Health.SweepAsync(node.Clock.Now);
         await Task.WhenAll(store.Stalls.SweepAsync(node.Clock.Now), store.Stalls.SweepAsync(node.Clock.Now));
-        List<LoggedEvent> log = await Client.ListEventsAsync().Where(one => one.Source == "/iridium").ToListAsync();
+        List<LoggedEvent> log = await Client
+            .ListEventsAsync()
+            .Where(one => one is { Source: "/iridium", Type: not HealthEvent.Enabled })
+            .ToListAsync();
         return string.Join(' ', log.Select(one => one.Type.Split('.')[^1]));
     }
 

@@ -91,7 +91,10 @@ public abstract class HookTest : IAsyncLifetime
     private protected async Task<LoggedEvent[]> EventsAsync(string? type = "hook.booking.check")
     {
         await Host.Services.Asks.FlushAsync();
-        return await Client.ListEventsAsync(new EventQuery { Type = type }).ToArrayAsync();
+        return await Client
+            .ListEventsAsync(new EventQuery { Type = type })
+            .Where(one => one.Type != HealthEvent.Enabled)
+            .ToArrayAsync();
     }
 
     private Task<TestNode> StartNodeAsync(FaultyStore faults) =>

@@ -260,7 +260,7 @@ public sealed class RunLifetimeTests : EventTest
         await Client.EraseSubjectAsync("lovelace");
 
         Assert.Empty(Database.Search("Ockham"));
-        Assert.Empty(await Client.ListEventsAsync().ToListAsync());
+        Assert.Empty(await ListPublishedAsync().ToListAsync());
     }
 
     [Fact]

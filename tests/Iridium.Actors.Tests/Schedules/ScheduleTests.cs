@@ -119,7 +119,7 @@ public sealed class ScheduleTests : EventTest
         IridiumClient target = Client.ForTenant("target");
         await target.ImportAsync(await Client.ExportAsync(new ExportOptions { Move = true }));
         await PassAsync(minutes: 70);
-        Assert.Equal(0, Database.Count("iridium_event"));
+        Assert.Equal(0, Database.Count("iridium_event WHERE type = 'iridium.schedule'"));
 
         await target.ResumeImportedAsync();
 
@@ -171,7 +171,10 @@ public sealed class ScheduleTests : EventTest
         await StartNodeAsync(faults, _time);
         SortedSet<long> counts = [];
         faults.After = operation =>
-            Task.FromResult(operation.Name == "publish" && counts.Add(Database.Count("iridium_event")));
+            Task.FromResult(
+                operation.Name == "publish"
+                    && counts.Add(Database.Count("iridium_event WHERE type = 'iridium.schedule'"))
+            );
 
         await App.SetStateAsync(DeploymentState.Active);
 

@@ -176,8 +176,12 @@ internal sealed class ImportTable(SqlDatabase database)
     {
         foreach (string kind in (string[])["deployment", "program", "event", "draft"])
         {
-            // A request that has come before its tenant's archive leaves only a logged ask.
-            SqlText isData = SqlText.If(kind == "event", $"AND NOT {EventLog.IsAsk}");
+            // A request that has come before its tenant's archive leaves only a logged ask, and a deployment that
+            // was deleted leaves the event of its first version.
+            SqlText isData = SqlText.If(
+                kind == "event",
+                $"AND NOT {EventLog.IsAsk} AND COALESCE(e.type, '') <> {EventNames.Enabled}"
+            );
             SqlText table = SqlText.Raw($"iridium_{kind}");
             SqlText any = $"SELECT 1 FROM {table} e WHERE tenant = {tenantId} {isData} LIMIT 1";
             if (await transaction.FindAsync<bool>(any))

@@ -389,7 +389,7 @@ internal sealed class Importer(
     }
 
     /// <returns>Null if it is left out.</returns>
-    private RoutedEvent? AddEvent(byte[] whole, long publishedAt)
+    private RoutedEvent? AddEvent(byte[] whole, long publishedAt, bool isAwaited = false)
     {
         if (whole.Length > (long)_programLimits.PayloadBytes + MaxEnvelopeBytes)
             throw TooLarge($"an event of {whole.Length:N0} bytes", "iridium.limits.max-payload-bytes", tenant);
@@ -398,7 +398,8 @@ internal sealed class Importer(
         if (OperatorKeys is null && EventNames.HealthTypes.Contains(header.Type))
         {
             const string Omission = "Only an operator can import health events and their runs.";
-            if (!_omissions.Contains(Omission))
+            // Each deployment has been enabled, so every archive would have this omission.
+            if ((isAwaited || header.Type != EventNames.Enabled) && !_omissions.Contains(Omission))
                 _omissions.Add(Omission);
             return null;
         }
@@ -414,7 +415,7 @@ internal sealed class Importer(
     private void AddDelivery(ArchivedDelivery delivery)
     {
         byte[] whole = delivery.Event.ToArrayWithoutCopy();
-        if (AddEvent(whole, delivery.PublishedAt) is not { } added)
+        if (AddEvent(whole, delivery.PublishedAt, isAwaited: true) is not { } added)
             return;
         RoutedEvent routed = added with { PinnedVersion = delivery.HasPinnedVersion ? delivery.PinnedVersion : null };
         var route = new EventRoute(delivery.Target, delivery.Function, delivery.IsSerial, delivery.Key);

@@ -156,6 +156,7 @@ internal sealed class DraftRunner(
         string other = name == Sample ? "other" : Sample;
         return type switch
         {
+            EventNames.Enabled => HealthEvents.Enabled(other),
             EventNames.Failing => HealthEvents.Failing(other, Sample, "ValueError", new($"{other}.py", 1), depth: 0),
             EventNames.Stalled => HealthEvents.Stalled(other, "sync() is still handling the previous event"),
             EventNames.Recovered => HealthEvents.Recovered(other, depth: 0),

@@ -169,13 +169,16 @@ internal sealed class Deployer(
         cancellationToken.ThrowIfCancellationRequested();
         string rollback = template.RolledBackTo > 0 ? $", a rollback to version {template.RolledBackTo}" : "";
         string action = $"deploy version {record.Version} of {name}{rollback}{DescribeSettings(candidate)}";
+        bool isEnabled = template is { Version: 1, ProgramKind: ProgramKind.Service };
+        Task<bool> adding = store.Deployments.AddAsync(record, isEnabled ? store.Health : null);
         bool isAdded = await context
-            .Audit.RecordAsync(tenant, action, store.Deployments.AddAsync(record), added =>
-                added ? "deployed" : "another deploy came first"
-            )
+            .Audit.RecordAsync(tenant, action, adding, added => added ? "deployed" : "another deploy came first")
             .ConfigureAwait(false);
         if (!isAdded)
             return await OnOvertakenAsync(record, template).ConfigureAwait(false);
+        // If the sweep routed the event, a script that is deployed next would sometimes get it.
+        if (isEnabled)
+            await store.Events.Fanout.FinishAsync(tenant, record.DeployedAt).ConfigureAwait(false);
         return await ConfirmAsync(record).ConfigureAwait(false) with
         {
             IsNew = true,

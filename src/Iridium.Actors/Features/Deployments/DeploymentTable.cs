@@ -2,9 +2,11 @@ using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Archives;
 using Iridium.Actors.Features.Events;
+using Iridium.Actors.Features.Failures;
 using Iridium.Actors.Features.Pauses;
 using Iridium.Actors.Features.Recipes;
 using Iridium.Actors.Features.Schedules;
+using Iridium.Runtime.Failures;
 
 namespace Iridium.Actors.Features.Deployments;
 
@@ -50,8 +52,9 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
     /// <summary>
     /// Adds a version if it directly follows the latest one. The first creates its tenant if necessary.
     /// </summary>
+    /// <param name="health">Publishes in the same transaction that it is enabled; null for no event.</param>
     /// <returns>Whether it was added.</returns>
-    public Task<bool> AddAsync(DeploymentRecord deployment) =>
+    public Task<bool> AddAsync(DeploymentRecord deployment, HealthSweep? health = null) =>
         database.WriteAsync(deployment.Tenant, "deploy", async transaction =>
         {
             (_, string name, int version, _, _, _) = deployment;
@@ -87,6 +90,14 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
             await new Redeliveries(database).CatchUpAsync(transaction, tenant, deployment);
             VersionPruning.Schedule(transaction, tenant, name, version - options.KeptVersions);
             Revisions.Advance(transaction, deployment.Tenant);
+            if (health is not null)
+                await health.PublishAsync(
+                    transaction,
+                    tenant,
+                    deployment.Tenant,
+                    HealthEvents.Enabled(name),
+                    deployment.DeployedAt
+                );
             return true;
         });
 

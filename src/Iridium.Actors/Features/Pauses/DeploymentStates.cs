@@ -63,10 +63,15 @@ internal sealed class DeploymentStates(SqlDatabase database)
     }
 
     /// <summary>Changes a state, unless that is no longer the one which the caller has seen.</summary>
+    /// <param name="announce">Adds to the transaction of a change. It gets the id of the tenant.</param>
     /// <returns>False also if the deployment has been deleted, or is still being disabled.</returns>
     /// <exception cref="ProgramSuspendedException">The tenant has been moved, or a deletion has begun.</exception>
-    public Task<bool> TrySetAsync(DeploymentRecord seen, DeploymentState state, DateTimeOffset now) =>
-        database.WriteAsync(seen.Tenant, "suspend", async transaction =>
+    public Task<bool> TrySetAsync(
+        DeploymentRecord seen,
+        DeploymentState state,
+        DateTimeOffset now,
+        Func<SqlTransaction, long, ValueTask>? announce = null
+    ) => database.WriteAsync(seen.Tenant, "suspend", async transaction =>
         {
             if (await TenantTable.LockAsync(transaction, seen.Tenant) is not { } tenant)
                 return false;
@@ -97,6 +102,8 @@ internal sealed class DeploymentStates(SqlDatabase database)
                 PauseTable.Unpark(transaction, tenant);
             await ScheduleTable.AlignAsync(transaction, tenant, seen.Name, now);
             Revisions.Advance(transaction, seen.Tenant);
+            if (announce is not null)
+                await announce(transaction, tenant);
             return true;
         });
 

@@ -2,6 +2,8 @@ using Iridium.Actors.Client;
 using Iridium.Actors.Engine.Node;
 using Iridium.Actors.Engine.Protocol;
 using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Store.Sql;
+using Iridium.Runtime.Failures;
 
 namespace Iridium.Actors.Features.Pauses;
 
@@ -29,8 +31,16 @@ internal sealed class PauseSwitch(string tenant, ClientContext context, NodeServ
     {
         if (seen.State == DeploymentState.Disabled)
             await store.States.FinishDisablingAsync(tenant, seen.Name, node.Clock.Now).ConfigureAwait(false);
-        if (!await store.States.TrySetAsync(seen, state, node.Clock.Now).ConfigureAwait(false))
+        // A paused deployment misses no event, so the end of a pause is no news.
+        bool isEnabled = seen.State == DeploymentState.Disabled && state != seen.State;
+        if (
+            !await store
+                .States.TrySetAsync(seen, state, node.Clock.Now, isEnabled ? AnnounceAsync : null)
+                .ConfigureAwait(false)
+        )
             return false;
+        if (isEnabled)
+            await store.Events.Fanout.FinishAsync(tenant, node.Clock.Now).ConfigureAwait(false);
         await CompleteAsync(seen.Name, endsPause: state == DeploymentState.Active, cancellationToken)
             .ConfigureAwait(false);
         if (state == DeploymentState.Disabled)
@@ -39,6 +49,9 @@ internal sealed class PauseSwitch(string tenant, ClientContext context, NodeServ
             node.Inbox.NudgeNotices(tenant);
         }
         return true;
+
+        ValueTask AnnounceAsync(SqlTransaction transaction, long id) =>
+            store.Health.PublishAsync(transaction, id, tenant, HealthEvents.Enabled(seen.Name), node.Clock.Now);
     }
 
     private async Task CompleteAsync(string? deployment, bool endsPause, CancellationToken cancellationToken)

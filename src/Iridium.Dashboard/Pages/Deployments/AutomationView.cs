@@ -99,6 +99,7 @@ internal sealed record AutomationView(
         trigger switch
         {
             { EventType: "*" } => H($"On every event"),
+            { EventType: EventNames.Enabled } => H($"When an automation is turned on"),
             { EventType: EventNames.Failing } => H($"When an automation starts to fail"),
             { EventType: EventNames.Stalled } => H($"When an automation is stuck"),
             { EventType: EventNames.Recovered } => H($"When an automation works again"),

@@ -79,7 +79,7 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
             : status is null && !IsScoped && !ListsAllRuns ? await LatestEventsAsync()
             : await LatestRunsAsync(status);
         string? name = isTimeline
-            ? Invisible.Escape(subject ?? (visit.Text("run") is null ? T("One event") : T("One run")))
+            ? Invisible.Escape(TitleOf(subject ?? (visit.Text("run") is null ? T("One event") : T("One run"))))
             : null;
         Html heading = name is null ? H($"Activity") : Breadcrumb(visit, "activity", T("Activity"), name);
         Html content = $"""

@@ -65,6 +65,7 @@ internal static class RunView
         return type switch
         {
             EventNames.ScheduleType => H($"Schedule {about}"),
+            EventNames.Enabled => H($"{about} was turned on"),
             EventNames.Failing => H($"{about} started to fail"),
             EventNames.Stalled => H($"{about} is stuck"),
             EventNames.Recovered => H($"{about} works again"),

@@ -83,7 +83,7 @@ public sealed class RulesTests : IAsyncLifetime
         await Clock.AdvanceAsync(TimeSpan.FromMinutes(1));
 
         Assert.Equal(["ada: Thank you for order number 1."], _sender.Sent);
-        Assert.Empty(await Acme.ListEventsAsync().ToListAsync());
+        Assert.Empty(await Acme.ListEventsAsync(new() { Type = "order.placed" }).ToListAsync());
     }
 
     private async Task OrderAsync(string buyer, string item)

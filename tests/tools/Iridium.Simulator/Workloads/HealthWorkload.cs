@@ -78,7 +78,7 @@ internal sealed class HealthWorkload(Simulation world, Clients clients) : Worklo
         World.Store.Read(
             $"""
             SELECT COALESCE(SUM(CASE WHEN type = '{HealthEvent.Recovered}' THEN -1 ELSE 1 END), 0)
-            FROM iridium_event WHERE subject = '{deployment}'
+            FROM iridium_event WHERE subject = '{deployment}' AND type <> '{HealthEvent.Enabled}'
             """
         );
 
@@ -87,6 +87,7 @@ internal sealed class HealthWorkload(Simulation world, Clients clients) : Worklo
         List<LoggedEvent> log = await Clients.RetryAsync(null, "the log", node =>
             node.Client.ForTenant(Tenant)
                 .ListEventsAsync(new() { Subject = deployment })
+                .Where(one => one.Type != HealthEvent.Enabled)
                 .OrderBy(one => one.Number)
                 .ToListAsync()
                 .AsTask()

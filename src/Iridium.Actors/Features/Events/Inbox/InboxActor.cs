@@ -185,8 +185,12 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
     {
         Tenant tenant = await _parts.Tenants.GetAsync(row.Target.Tenant).ConfigureAwait(false);
         return await tenant.IsFullAsync(StorageNeed.Start).ConfigureAwait(false)
-            && !EventNames.HealthTypes.Contains(StoredEvent.Parser.ParseFrom(row.Payload).Type)
+            && !IsAlert(StoredEvent.Parser.ParseFrom(row.Payload))
             && !row.IsRedelivered;
+
+        // A tenant can cause any number of the others, with the switch or with tests.
+        static bool IsAlert(StoredEvent queued) =>
+            queued is { Type: not EventNames.Enabled, Deployment: "" } && EventNames.HealthTypes.Contains(queued.Type);
     }
 
     /// <summary>A send can have failed because it was not granted, and a redelivery is no way around that.</summary>

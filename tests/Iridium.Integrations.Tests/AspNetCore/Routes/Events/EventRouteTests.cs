@@ -64,7 +64,7 @@ public sealed class EventRouteTests(SecuredApplication app) : IClassFixture<Secu
             413
         );
 
-        Reply first = (await app.SendAsync("GET /events?limit=1", null, token)).Is(200);
+        Reply first = (await app.SendAsync("GET /events?type=a&limit=1", null, token)).Is(200);
         // The top-level code fails, so a health event can join the log at any time after the first event.
         Reply second = (await app.SendAsync($"GET /events?type=a&after={first["next"]}", null, token)).Is(200);
         Assert.Equal("rules/s", $"{first.Json.GetProperty("items")[0].GetProperty("program")}");
