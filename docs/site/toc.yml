@@ -33,6 +33,8 @@ items:
     href: ../embed/outbox.md
   - name: Offer recipes
     href: ../embed/recipes.md
+  - name: Send events to a URL
+    href: ../embed/sending-events-to-a-url.md
   - name: Report failures to customers
     href: ../embed/health-events.md
   - name: Isolate and bill tenants

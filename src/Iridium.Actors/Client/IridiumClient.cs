@@ -269,6 +269,9 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         if (compiled.Connections.IsEmpty)
             return compiled;
         TenantConnections connections = await ReadConnectionsAsync(cancellationToken).ConfigureAwait(false);
+        // A version keeps its warnings, and the recipe's key is made just after its first version.
+        if (deployment == UrlRecipe.Name)
+            connections = connections with { Secrets = [.. connections.Secrets, UrlRecipe.Name] };
         return compiled with { Warnings = connections.AddWarnings(compiled.Warnings, compiled.Connections, grants) };
     }
 

@@ -328,6 +328,27 @@ public static partial class IridiumHostingExtensions
     }
 
     /// <summary>
+    /// Offers the recipe <c>send-to-url</c>, which posts the events that a tenant chooses to its URL, signs them as
+    /// Standard Webhooks specifies, and retries for about a day.
+    /// </summary>
+    /// <remarks>
+    /// It needs <see cref="SecretOptions.Keys"/>, and a grant such as <see cref="HttpOptions.AllowedHosts"/>. The
+    /// dashboard makes the signing key, which is the tenant's secret <c>send-to-url</c>.
+    /// </remarks>
+    /// <param name="builder">The builder.</param>
+    /// <param name="version">From 1. Raise it whenever the types change.</param>
+    /// <param name="eventTypes">The types from which a tenant chooses, such as <c>booking.created</c>.</param>
+    /// <returns>The builder.</returns>
+    /// <exception cref="ArgumentException">There is no type, or one is invalid, or the version is below 1.</exception>
+    public static IIridiumBuilder AddUrlRecipe(this IIridiumBuilder builder, int version, params string[] eventTypes)
+    {
+        if (eventTypes is not [_, ..])
+            throw new ArgumentException("Give at least one type, such as 'booking.created'.", nameof(eventTypes));
+        Array.ForEach(eventTypes, EventNames.ValidateType);
+        return builder.AddRecipe(UrlRecipe.Name, version, UrlRecipe.SourceFor(eventTypes));
+    }
+
+    /// <summary>
     /// Declares a rate limit for the whole cluster. Host functions name it in
     /// <see cref="HostFunctionOptions.RateLimit"/>. What an operator sets for the same name replaces it.
     /// </summary>

@@ -18,6 +18,7 @@ automations
     .AddRecipeFile("rules", version: 1, "Scripts/rules.py")
     .AddRecipeFile("digest", version: 1, "Scripts/digest.py")
     .AddRecipeFile("stock", version: 1, "Scripts/stock.py")
+    .AddUrlRecipe(version: 1, "order.placed")
     .AddHealthEventHandler<IMessageSender>(
         async (health, sender, _) =>
         {

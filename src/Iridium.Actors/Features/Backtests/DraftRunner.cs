@@ -6,12 +6,10 @@ using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Tenants;
 using Iridium.Actors.Features.Deployments;
 using Iridium.Actors.Features.Events;
-using Iridium.Actors.Features.Webhooks;
 using Iridium.Palladium;
 using Iridium.Palladium.Code;
 using Iridium.Palladium.Errors;
 using Iridium.Runtime.Backtests;
-using Iridium.Runtime.Failures;
 
 namespace Iridium.Actors.Features.Backtests;
 
@@ -28,9 +26,6 @@ internal sealed class DraftRunner(
     CancellationToken cancellationToken
 )
 {
-    /// <summary>The subject and the id of a made-up event.</summary>
-    private const string Sample = "sample";
-
     /// <summary>How many of a subject's later events are searched for those that the run has caused.</summary>
     private const int MaxLaterEvents = 20;
 
@@ -123,7 +118,7 @@ internal sealed class DraftRunner(
         if (type is "" && EventNames.IsSystem(handlers[0].Pattern))
             type = EventNames.HealthTypes.FirstOrDefault(one => EventNames.Matches(handlers[0].Pattern, one), "");
         if (type is "")
-            type = handlers[0].Pattern.Replace("*", Sample, StringComparison.Ordinal);
+            type = handlers[0].Pattern.Replace("*", SampleEvents.Sample, StringComparison.Ordinal);
         Handler handler = Array.Find(handlers, one => EventNames.Matches(one.Pattern, type))
             ?? throw new ArgumentException(
                 $"'{type}' is neither the id of a logged event nor a type that the draft handles, such as "
@@ -134,56 +129,7 @@ internal sealed class DraftRunner(
                 new(0, now, StoredEvent.OfOccurrence(name, handler.Function, now)),
                 "An occurrence of the schedule"
             );
-        if (MakeHealthEvent(type) is { } health)
-        {
-            (health.Id, health.At) = (Sample, now);
-            if (data is not null)
-                health.Json = JsonSerializer.SerializeToUtf8Bytes(data).ToByteString();
-            context.CheckSize("The data is", health.Json.Length);
-            return (new(0, now, health), $"A sample of {type}: {health.Json.ToStringUtf8()}");
-        }
-        data ??= context.Host.DataTypeOf(type) is { } declared
-            ? SampleData.Of(declared, now)
-            : throw new ArgumentException(
-                $$"""The data of '{{type}}' is not declared. Enter the event's data, such as {"id": 7}."""
-            );
-        return (new(0, now, EventOf(type, data.Value, now)), $"A sample of {type}: {data}");
-    }
-
-    private StoredEvent? MakeHealthEvent(string type)
-    {
-        // No deployment gets the events about its own health.
-        string other = name == Sample ? "other" : Sample;
-        return type switch
-        {
-            EventNames.Enabled => HealthEvents.Enabled(other),
-            EventNames.Failing => HealthEvents.Failing(other, Sample, "ValueError", new($"{other}.py", 1), depth: 0),
-            EventNames.Stalled => HealthEvents.Stalled(other, "sync() is still handling the previous event"),
-            EventNames.Recovered => HealthEvents.Recovered(other, depth: 0),
-            EventNames.NearlyFull => HealthEvents.NearlyFull(storedBytes: 900_000_000, maxStoredBytes: 1_000_000_000),
-            _ => null,
-        };
-    }
-
-    /// <param name="data">For a webhook, the body of its request.</param>
-    private StoredEvent EventOf(string type, JsonElement data, DateTimeOffset now)
-    {
-        if (type.StartsWith(EventNames.WebhookPrefix, StringComparison.Ordinal))
-        {
-            byte[] body = JsonSerializer.SerializeToUtf8Bytes(data);
-            context.CheckSize("The body is", body.Length);
-            Dictionary<string, string> headers = new() { ["content-type"] = "application/json" };
-            string webhook = type[EventNames.WebhookPrefix.Length..];
-            return new ReceivedRequest("POST", "", headers, body).ToEvent(webhook, Sample, now);
-        }
-        bool isAsk = EventNames.IsAsk(type);
-        var example = new IridiumEvent(isAsk ? type[EventNames.HookPrefix.Length..] : type, data)
-        {
-            Subject = Sample,
-            Id = Sample,
-        };
-        StoredEvent stored = new IridiumEvents(tenant, context).ToStored(example, out _, isAsk);
-        stored.At = now;
-        return stored;
+        (StoredEvent sample, string shown) = new SampleEvents(tenant, name, context).Make(type, data, now);
+        return (new(0, now, sample), $"A sample of {type}: {shown}");
     }
 }

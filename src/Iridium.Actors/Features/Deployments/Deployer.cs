@@ -61,6 +61,8 @@ internal sealed class Deployer(
     /// </summary>
     private const int MaxAwaitedInstances = 200;
 
+    private UrlRecipe UrlRecipe => new(new IridiumClient(tenant, context));
+
     private string TakenByProgram => $"The name '{name}' is taken by a program that another one started. {Advice}";
 
     /// <exception cref="ProgramNotFoundException">There is no such deployment.</exception>
@@ -244,7 +246,9 @@ internal sealed class Deployer(
         DeploymentRecord? stored = await store
             .Deployments.FindAsync(tenant, name, written.Version)
             .ConfigureAwait(false);
-        return await node.Catalog.DescribeAsync(stored ?? written).ConfigureAwait(false);
+        Deployment deployed = await node.Catalog.DescribeAsync(stored ?? written).ConfigureAwait(false);
+        await UrlRecipe.BindKeyAsync(deployed).ConfigureAwait(false);
+        return deployed;
     }
 
     private Task<DeploymentRecord?> FindAsync() =>
@@ -339,6 +343,7 @@ internal sealed class Deployer(
         summary = await new SettingChooser(name, options.Settings, adviseOn, tools, cancellationToken)
             .ApplyAsync(blob, summary, kept: chooser?.ParsedSettings ?? [])
             .ConfigureAwait(false);
+        UrlRecipe.Check(node.Tenants[tenant], name, DeploymentSettings.Of(summary.Settings));
         var template = Template.For(summary, blob.Hash, image.File, model.ProgramKind);
         template.Restart = model.Restart;
         template.IsInputClosed = model.IsInputClosed;

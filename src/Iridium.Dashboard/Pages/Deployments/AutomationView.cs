@@ -70,6 +70,7 @@ internal sealed record AutomationView(
                 <h2>{heading} {state} {origin}</h2><div class="row">
                 {(hasSettings ? LinkButton(page, T("Settings"), "small") : None)}
                 {When(!isListed && automation.Recipe is null, RecipeButton(automation, T("Use the recipe…")))}
+                {(isListed ? None : TestActions.RenderButtons(Visit, automation))}
                 {LinkButton(Visit.Link("activity", ("automation", name)), T("Activity"), "small")}
                 {When(Visit.SeesCluster, LinkButton(Visit.Link("deployment", ("name", name)), T("Details"), "small"))}
                 {LinkButton(Visit.Link("editor", ("name", name)), edit, "small")}</div></header>

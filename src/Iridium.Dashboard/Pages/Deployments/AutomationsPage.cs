@@ -60,7 +60,8 @@ internal static class AutomationsPage
             {await view.RenderAsync(current, isListed: false)}{await ProposalPage.RenderListAsync(visit, current.Name)}
             <div class="columns"><div><div>{settings}</div>
               {await RecentRunsAsync(visit, current)}</div>
-              <div>{Versions(visit, versions)}{RedeliveryActions.RenderCard(visit, current)}</div></div>
+              <div>{SigningKeyView.RenderCard(visit, current)}{Versions(visit, versions)}
+                {RedeliveryActions.RenderCard(visit, current)}</div></div>
             """;
         return Layout.Render(visit, title, "automations", content, isLive: true);
     }

@@ -76,10 +76,12 @@ internal static class RecipePage
         foreach (DeploymentSetting setting in recipe.Settings)
             values.TryAdd(setting.Name, null);
         options = options with { Settings = values };
-        await SettingsForm.WithLabelsAsync(
+        Deployment installed = await SettingsForm.WithLabelsAsync(
             visit.Client.InstallRecipeAsync(recipe.Name, options, visit.Cancellation),
             recipe.Settings
         );
+        if (installed is { IsNew: true, Version: 1 } && await SigningKeyView.MakeAsync(visit, installed) is { } key)
+            return key;
         visit.SetLocation(visit.Link("automations"));
         return None;
     }
