@@ -160,7 +160,7 @@ internal sealed class AutomationTools(ApiClient api)
             WriteList("Warnings", [.. trial.Warnings.Select(one => one.Text)]);
             WriteSteps("What it does, if nothing else happens", trial.Steps);
         }
-        return Finish("Resolve each warning and failure. If the effects are what the user wants, call propose.");
+        return Finish("Correct each failure, and read each warning. If the effects are what the user wants, call propose.");
     }
 
     [DisplayName(Propose)]

@@ -222,7 +222,7 @@ internal sealed class BacktestCopy(BacktestCluster cluster, SubjectTrace subject
         if (NeedsNoAnswer(request))
             _replies.Enqueue(() => Complete(request, HostResultData.None));
         else
-            cluster.Stop(subject, $"The script uses the answer of {summary.Function}(), and none is recorded.");
+            cluster.Stop(subject, $"The script uses the answer of {summary.Function}(), which a trial cannot know.");
     }
 
     /// <summary>Ends the backtest. A copy that has given up on a request, as the real run did, lacks nothing.</summary>
