@@ -67,11 +67,7 @@ internal sealed partial class Wording(bool isForOperator, bool isForConsole = fa
             DeploymentRejectedException { Plan: not null } => T(
                 "Nothing was deployed, because the plan has found a problem. Choose Show the plan to see it."
             ),
-            ArgumentException
-                when !isForOperator && RefusedSetting().Match(failure.Message) is { Success: true } refusal => InWords(
-                refusal.Groups["label"],
-                refusal.Groups["host"]
-            ),
+            ArgumentException when !isForOperator && OfSetting(failure.Message) is { } refusal => refusal,
             ArgumentException => OfService(failure.Message.Split(" (Parameter '")[0]),
             _ when isForOperator => failure.Message,
             BadHttpRequestException { StatusCode: StatusCodes.Status401Unauthorized } => T("Sign in to continue."),
@@ -149,10 +145,19 @@ internal sealed partial class Wording(bool isForOperator, bool isForConsole = fa
             ? status.Value
             : null;
 
-    private static string InWords(Group label, Group host) =>
-        host.Success
-            ? T($"The setting “{label}” leads to {host}, which scripts may not reach. Check it, or contact support.")
-            : T($"The setting “{label}” is required.");
+    /// <summary>Translates what the service refuses in a form; null for any other message.</summary>
+    private static string? OfSetting(string message) =>
+        RefusedSetting().Split(message) switch
+        {
+            [_, var label, "is required."] => T($"The setting “{label}” is required."),
+            [_, var label, "must start with https:// and a host's name."] => T(
+                $"The setting “{label}” must start with https:// and a host's name."
+            ),
+            [_, var label, var host, _] => T(
+                $"The setting “{label}” leads to {host}, which scripts may not reach. Check it, or contact support."
+            ),
+            _ => null,
+        };
 
     private static string PlainLimit(Match limit) =>
         limit.Groups["unit"].Success ? "steps"
@@ -204,8 +209,7 @@ internal sealed partial class Wording(bool isForOperator, bool isForConsole = fa
     [GeneratedRegex("""\b_http\.send\b(\('(?<method>[^']*)', ['"](?<url>(?>[^'"]*))((?!_http\.send).)*\))?""")]
     private static partial Regex Request();
 
-    /// <summary>The two refusals that someone who only fills in a form can get from the service.</summary>
-    [GeneratedRegex(@"^The setting “(?<label>.*)” (is required|leads to (?<host>\S+), which)")]
+    [GeneratedRegex(@"^The setting “(.*)” (?:leads to (\S+), which)?")]
     private static partial Regex RefusedSetting();
 
     [GeneratedRegex(@"(?<=\bstatus\W{1,3})[0-9]{3}")]

@@ -211,6 +211,7 @@ public sealed class BillingHost : IAsyncLifetime
             .AddEvent<Invoice>("invoice.voided")
             .AddRecipe("dunning", version: 2, Reminders)
             .AddRecipe("digest", version: 1, Digest)
+            .AddUrlRecipe(version: 1, "invoice.paid")
             .AddHostFunctions(host =>
                 host.Add("billing.send_mail", SendMail)
                     .Add("billing.is_paid", IsPaid, new HostFunctionOptions { IsReadOnly = true })

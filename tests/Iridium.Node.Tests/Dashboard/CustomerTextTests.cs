@@ -27,7 +27,8 @@ public sealed class CustomerTextTests(BillingHost host) : IClassFixture<BillingH
         |Zoom|Asana|Trello
         |/bot{value}|/v1/contacts|https://example.com/token|token|hex|sha256|crm|payments|bank|ada|pseudo
         |\S+\.(py|com)(:\d+)?|friendly|firm|reminders|receipts|careless|orders|fresh|\S*invoice[-.]\w+|\([ROC]\)
-        |DAYS|fees|Name|Ada|Address|Days|Fee|Rate|Time|Zone|https://|UTC|[A-Z]\w+(/[A-Z][\w-]+)+
+        |Send events to a URL|Posts the events that you choose [^|]*? about a day|Address of your server|Events to send
+        |send-to-url|DAYS|fees|Name|Ada|Address|Days|Fee|Rate|Time|Zone|https://|UTC|[A-Z]\w+(/[A-Z][\w-]+)+
         """;
 
     /// <summary>Requests that the service itself refuses. Its diagnostics stay English, and have no jargon.</summary>
@@ -85,19 +86,23 @@ public sealed class CustomerTextTests(BillingHost host) : IClassFixture<BillingH
     }
 
     [Theory]
-    [InlineData("NAME", " ")]
-    [InlineData("URL", "http://10.1.2.3")]
-    [InlineData("DAYS", "91")]
-    [InlineData("FEE", "much")]
-    public async Task A_form_refuses_a_value_in_the_readers_language(string setting, string typed)
+    [InlineData("settings?name=fees", "NAME", " ")]
+    [InlineData("settings?name=fees", "URL", "http://10.1.2.3")]
+    [InlineData("settings?name=fees", "DAYS", "91")]
+    [InlineData("settings?name=fees", "FEE", "much")]
+    [InlineData("install?name=send-to-url", "URL", "http://api.example.com")]
+    public async Task A_form_refuses_a_value_in_the_readers_language(string address, string setting, string typed)
     {
-        string tenant = setting.ToLowerInvariant();
+        string tenant = $"t{Guid.NewGuid():N}";
         await host.Application.Acme.ForTenant(tenant).DeployAsync("fees", new ProgramSource(EachControl, "fees.py"));
         using HttpClient http = await host.LogInAsync(tenant);
         http.DefaultRequestHeaders.AcceptLanguage.ParseAdd(PseudoLanguage.Tag);
-        using var form = new FormUrlEncodedContent([new($"setting:{setting}", typed)]);
+        using var form = new FormUrlEncodedContent([
+            new($"setting:{setting}", typed),
+            new("setting:TYPES", "\"invoice.paid\""),
+        ]);
 
-        using HttpResponseMessage reply = await http.PostAsync("settings?name=fees", form);
+        using HttpResponseMessage reply = await http.PostAsync(address, form);
 
         Assert.Equal(HttpStatusCode.BadRequest, reply.StatusCode);
         Assert.Matches(@"^( ⟦[^⟦⟧]+⟧)+ $", TextOf(await reply.Content.ReadAsStringAsync()));
@@ -190,6 +195,12 @@ public sealed class CustomerTextTests(BillingHost host) : IClassFixture<BillingH
         await client.Secrets.SetAsync("crm", "0123456789", new SecretUse { Host = "api.example.com", Query = "token" });
         await PublishAsync(client, "invoice.voided", 9);
         await UntilAsync(client, RunStatus.Failed, 3);
+        Dictionary<string, object?> target = new()
+        {
+            ["URL"] = "https://api.example.com",
+            ["TYPES"] = (string[])["invoice.paid"],
+        };
+        await client.InstallRecipeAsync("send-to-url", new() { Settings = target });
         HashSet<string> seen = [];
         List<(string, string)> pages = [];
         Queue<(string Address, string? Source)> pending = new([
@@ -210,6 +221,9 @@ public sealed class CustomerTextTests(BillingHost host) : IClassFixture<BillingH
             ("try?name=reminders", Reminders),
             ("test?name=reminders", Reminders),
             ("save-draft?name=dunning&version=1", Reminders.Replace("(7,", "(3,")),
+            ("recipe?name=send-to-url", null),
+            ("signing-key?name=send-to-url", ""),
+            ("run-now?name=orders&function=weekly", ""),
             .. Refused.Select(address => (address, (string?)Receipts)),
         ]);
 
@@ -233,7 +247,8 @@ public sealed class CustomerTextTests(BillingHost host) : IClassFixture<BillingH
         }
 
         const string Expected =
-            "connections debug editor proposal recipe steps try-redeliver try-repair try-retry try-switch rollback-plan";
+            "connections debug editor proposal recipe steps try-redeliver try-repair try-retry try-switch rollback-plan"
+            + " try-send-test";
         Assert.Empty(Expected.Split().Except(seen.Select(link => link.Split('?')[0])));
         return pages;
     }

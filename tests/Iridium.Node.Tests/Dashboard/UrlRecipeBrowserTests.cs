@@ -74,7 +74,7 @@ public sealed class UrlRecipeBrowserTests : IAsyncLifetime
         Assert.DoesNotContain(replaced[6..16], await tab.Page.GetContentAsync());
         Assert.Empty((await client.GetDeploymentAsync("send-to-url"))!.Warnings);
         await tab.ReviewAsync("url-automation");
-        await tab.ClickAsync("button", "Make a new key");
+        await tab.ClickAsync("button", "Make a new secret");
         await tab.ClickAsync("#confirm[open] [value=yes]");
         string key = await ReadKeyAsync(tab);
         Assert.NotEqual(replaced, key);

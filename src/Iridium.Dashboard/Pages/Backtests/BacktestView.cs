@@ -43,7 +43,7 @@ internal static partial class BacktestView
         Html meaning = visit.IsConsole ? Remark(T("A subject is what events are about, such as one order.")) : None;
         return $"""
             <div class="backtest"><h3>{coverage}</h3>
-            <p><strong>{new BacktestSummary(Words.Of).Of(backtest)}</strong></p>
+            <p>{new BacktestSummary(Words.Of).Of(backtest)}</p>
             <table><thead><tr><td></td>{When(current is not null, $"<th>{current}</th>")}
               <th>{T("Draft")}</th></tr></thead>
               <tbody>{Rows(isAhead: false)}</tbody>

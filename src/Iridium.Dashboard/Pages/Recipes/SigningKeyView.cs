@@ -15,16 +15,16 @@ internal static class SigningKeyView
             return None;
         Html form = $"""
             <form class="call" method="post" action="{visit.Link("signing-key", ("name", automation.Name))}"
-              data-target="sheet" {Confirmation(T("Replace the key? Requests are signed with the new one at once."))}>
-              {Remark(T("Your server checks each request with this key. It cannot be shown again."))}
-              <button>{T("Make a new key")}</button></form>
+              data-target="sheet" {Confirmation(T("Replace the secret? The new one signs requests at once."))}>
+              {Remark(T("Your server checks each request with this secret. It cannot be shown again."))}
+              <button>{T("Make a new secret")}</button></form>
             """;
-        return Card(T("Signing key"), form);
+        return Card(T("Signing secret"), form);
     }
 
     public static async Task<Html> ReplaceAsync(Visit visit) =>
         await MakeAsync(visit, await AutomationsPage.FindAsync(visit))
-        ?? throw Visit.NotFound(T("This automation has no signing key."));
+        ?? throw Visit.NotFound(T("This automation has no signing secret."));
 
     /// <returns>Null if the automation needs no key.</returns>
     public static async Task<Html?> MakeAsync(Visit visit, Deployment automation)
@@ -32,7 +32,7 @@ internal static class SigningKeyView
         if (await new UrlRecipe(visit.Client).MakeKeyAsync(automation, visit.Cancellation) is not { } key)
             return null;
         return $"""
-            <h2>{T("Copy your signing key")}</h2>
+            <h2>{T("Copy your signing secret")}</h2>
             <p>{T("It is shown only this once. Your server passes it to a Standard Webhooks library, to check that a "
                 + "request comes from us.")}</p>
             <div class="row address"><code class="grow">{key}</code>
