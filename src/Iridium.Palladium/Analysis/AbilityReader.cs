@@ -44,6 +44,8 @@ internal sealed class AbilityReader(ModuleIndex index, HashSet<string> shared, H
     [
         .. "getattr setattr globals locals vars modules builtins __main__ importlib pkgutil inspect gc pickle".Split(),
         .. "unittest pytest attrgetter methodcaller Formatter update_wrapper f_globals f_locals __radd__".Split(),
+        // These evaluate a type hint, which can be a computed text.
+        .. "get_type_hints _evaluate singledispatch singledispatchmethod".Split(),
     ];
 
     /// <summary>Any other parameter, such as <c>auth</c>, can be a function that changes the request.</summary>
@@ -57,6 +59,8 @@ internal sealed class AbilityReader(ModuleIndex index, HashSet<string> shared, H
     [
         .. Enum.GetValues<AbilityKind>().Select(kind => new Ability(kind, null)),
     ];
+
+    private static readonly Ability[] AnyRequest = [new(AbilityKind.Host, null), new(AbilityKind.Secret, null)];
 
     private NameTable Names => index.Module.Names;
 
@@ -87,6 +91,10 @@ internal sealed class AbilityReader(ModuleIndex index, HashSet<string> shared, H
         ];
         foreach (SourceModule module in modules)
             new AbilityReader(new ModuleIndex(module, new Findings(module, true), _ => null), shared, found).Read();
+        // A changed class or module of the library can send any request elsewhere, and any object may be one of those.
+        bool setsAttributes = modules.Any(module => module.Names.Bindings.Exists(one => one.Name is ['.', ..]));
+        if (setsAttributes && found.Any(one => one.Kind == AbilityKind.Host))
+            found.UnionWith(AnyRequest);
         return found
             .GroupBy(ability => ability.Kind)
             .SelectMany(kind => kind.Take(MaxCount).Concat(kind.Count() > MaxCount ? [new(kind.Key, null)] : []))
@@ -181,7 +189,7 @@ internal sealed class AbilityReader(ModuleIndex index, HashSet<string> shared, H
             || arguments?.All(argument => argument.Name is null || PlainParameters.Contains(argument.Name)) != true
         )
         {
-            found.UnionWith([new(AbilityKind.Host, null), new(AbilityKind.Secret, null)]);
+            found.UnionWith(AnyRequest);
             return;
         }
         Expression? url = ModuleIndex.ArgumentOf(arguments, position, "url");

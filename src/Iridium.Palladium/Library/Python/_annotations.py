@@ -1,4 +1,5 @@
 # Evaluates string annotations. They name what the program has imported, so unlike eval() this needs no more of the library.
+# AbilityReader must know each public name that leads here, because a hint can be any text.
 from _sys import module
 
 
