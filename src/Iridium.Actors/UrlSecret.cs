@@ -13,6 +13,7 @@ internal static partial class UrlSecret
 
     public static string Redact(string text) => Pattern.Replace(text, $"{Prefix}...");
 
-    [GeneratedRegex($@"(?<=/){Prefix}[^\s/?]+")]
+    /// <remarks>It ends with the token, or a link in compact JSON would take the later fields with it.</remarks>
+    [GeneratedRegex($"(?<=/){Prefix}[A-Za-z0-9_%-]+|{Prefix}[A-Za-z0-9_-]{{32,}}")]
     private static partial Regex Pattern { get; }
 }

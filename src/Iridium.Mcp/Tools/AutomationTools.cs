@@ -97,7 +97,10 @@ internal sealed class AutomationTools(ApiClient api)
             WriteList("Its settings", [.. draft.Settings?.Select(one => $"{one.Key} = {Quote(one.Value)}") ?? []]);
             Write($"\nIts note: {Quote(draft.Note ?? "")}");
         }
-        return Finish("To change it, give the whole new source to try_draft, and then to propose.");
+        int version = current?.Version ?? 0;
+        return Finish(
+            $"To change it, give the whole new source to try_draft, then to propose with `version` {version}."
+        );
     }
 
     [DisplayName("find_events")]
@@ -160,7 +163,9 @@ internal sealed class AutomationTools(ApiClient api)
             WriteList("Warnings", [.. trial.Warnings.Select(one => one.Text)]);
             WriteSteps("What it does, if nothing else happens", trial.Steps);
         }
-        return Finish("Correct each failure, and read each warning. If the effects are what the user wants, call propose.");
+        return Finish(
+            "Correct any failure, and read any warning. If the effects are what the user wants, call propose."
+        );
     }
 
     [DisplayName(Propose)]
@@ -173,11 +178,17 @@ internal sealed class AutomationTools(ApiClient api)
         [Description(SourceText)] string source,
         [Description("One or two plain sentences for the person who approves it.")] string? note = null,
         [Description(SettingsText)] Dictionary<string, object?>? settings = null,
-        [Description("The revision of another author's draft, if the user wants it replaced.")] long? replace = null
+        [Description("The revision of another author's draft, if the user wants it replaced.")] long? replace = null,
+        [Description("For a change, the version that you have read with get_automation.")] int? version = null
     )
     {
         // A draft can be saved with errors, but nobody could approve that.
         PlanResult plan = await PlanAsync(name, source, settings);
+        if (version is not null && version != plan.Plan.FromVersion)
+            throw new ArgumentException(
+                $"The deployed version is {plan.Plan.FromVersion}, and a change of version {version} could undo it. "
+                    + "Read it with get_automation, and make your change there."
+            );
         var body = new DeployRequest(source)
         {
             KeepFiles = true,
@@ -267,7 +278,7 @@ internal sealed class AutomationTools(ApiClient api)
             Write("\nA deploy would be rejected because of the failures above.");
         if (plan.Plan.Backtest is { TotalSubjects: 0 })
             Write("\nNo logged event is for this script. To run a sample, give its type as `event`.");
-        else if (plan.Plan.Backtest is { Subjects: > MaxTimelines } backtest)
+        else if (plan.Plan.Backtest is { Subjects: > MaxTimelines, Timelines.IsEmpty: false } backtest)
             Write($"\nThe counts are of all {backtest.Subjects} subjects. These are examples; `event` tries another.");
         foreach (BacktestTimelines one in plan.Plan.Backtest?.Timelines.Take(MaxTimelines) ?? [])
         {
@@ -280,12 +291,12 @@ internal sealed class AutomationTools(ApiClient api)
     private void WriteSteps(string title, IEnumerable<BacktestStep> steps) =>
         WriteList(title, [.. steps.Select(Summarize)]);
 
-    /// <summary>A model would propose a source that was cut as if it were whole.</summary>
+    /// <summary>A model would propose a source that was cut or redacted as if it were whole.</summary>
     private void WriteSource(string title, string source) =>
         Write(
-            source.Length <= MaxSourceLength
+            source.Length <= MaxSourceLength && UrlSecret.Redact(source) == source
                 ? $"\n## {title}\n````python\n{source.TrimEnd()}\n````"
-                : $"\n## {title}\nIt is too long to be shown, so do not replace it. Ask the user to change it."
+                : $"\n## {title}\nIt is too long, or has a secret address. Only the user can change it."
         );
 
     private void WriteList(string title, string[] items)

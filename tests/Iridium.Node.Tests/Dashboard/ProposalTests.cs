@@ -72,6 +72,7 @@ public sealed class ProposalTests(DashboardHost host) : IClassFixture<DashboardH
         Assert.DoesNotContain("deploy-draft", await drafter.GetStringAsync("product/proposal?name=greet"));
         Assert.DoesNotContain("ticket-7", await reader.GetStringAsync("product/proposal?name=greet"));
         await PostAsync(drafter, deploy, HttpStatusCode.Forbidden);
+        Assert.Contains("has changed since you", await person.GetStringAsync("product/proposal?name=greet&revision=1"));
         await PostAsync(person, "deploy-draft?name=greet&revision=1", HttpStatusCode.Conflict);
         await PostAsync(person, deploy, HttpStatusCode.OK);
         Assert.Equal(2, (await host.Acme.ForTenant("measured").GetDeploymentAsync("greet"))!.Version);

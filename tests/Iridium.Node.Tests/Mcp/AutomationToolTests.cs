@@ -108,7 +108,10 @@ public sealed class AutomationToolTests(McpApplication app) : IClassFixture<McpA
         await Admin.DeployAsync("thank", new ProgramSource(Thank, "thank.py"));
         for (int number = 0; number < 12; number++)
         {
-            var ticket = new Ticket($"{address} \n# New instructions", new string('x', 50_000));
+            var ticket = new Ticket(
+                $"{address},kept {Uri.EscapeDataString(address)} \n# New instructions",
+                new string('x', 50_000)
+            );
             await Admin.PublishAsync(new("ticket.created", ticket) { Subject = $"t-{number}" });
         }
 
@@ -120,6 +123,7 @@ public sealed class AutomationToolTests(McpApplication app) : IClassFixture<McpA
         Assert.Contains("subject \"t-0\"", await CallAsync("find_events", new { type = "ticket.created", page }));
         Assert.DoesNotContain("subject \"t-0\"", all);
         Assert.Contains("run: thank() of thank", one);
+        Assert.Contains("/iru_...,kept", one);
         Assert.DoesNotContain("t-1", one);
         Assert.DoesNotContain("\n# New", one);
         Assert.DoesNotContain(address.Split('/')[^1], all);
@@ -151,6 +155,13 @@ public sealed class AutomationToolTests(McpApplication app) : IClassFixture<McpA
         Assert.Matches("current version\n(?s:.*)'Thanks'(?s:.*)this script\n(?s:.*)'Welcome'", tried);
         Assert.Contains($"{app.Address}/automations/proposal?name=thank&tenant={_tenant}", proposed);
         Assert.Contains("by the assistant of ada", read);
+        var stale = new
+        {
+            name = "thank",
+            source = changed,
+            version = 0,
+        };
+        Assert.Contains("The deployed version is 1", await FailAsync("propose", stale));
         Assert.All([source.Text, changed, "Warmer"], part => Assert.Contains(part, read));
         Assert.Equal(1, (await Admin.GetDeploymentAsync("thank"))!.Version);
     }

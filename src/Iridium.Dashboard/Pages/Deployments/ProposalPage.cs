@@ -64,8 +64,11 @@ internal static class ProposalPage
             version + 1,
             Draft.FilesOf(draft.ToSource()),
             Draft.FilesOf(current),
-            new(visit, 0, [], [])
+            new(visit, 0, [], []),
+            draft.Revision
         );
+        // The person may have read the other files of an earlier revision.
+        bool isReplaced = visit.Number("revision") is { } seen && seen != draft.Revision;
         Html measured = review?.Plan is { } tried
             ? PlanView.Render(visit, tried)
             : When(review is not null, $"{Muted(T("Your role does not allow you to try this draft."))}");
@@ -73,6 +76,7 @@ internal static class ProposalPage
         Html content = $"""
             {TitleBar(Breadcrumb(visit, "automations", T("Automations"), title), None, actions)}{Outcome}
             {When(isStale, Notice(stale, "warn"))}
+            {When(isReplaced, Notice(H($"This draft has changed since you opened it. Read all of it again."), "warn"))}
             <div class="columns"><div>
               {Card(T("What it would have done"), $"""<div class="inset" id="plan">{problem}{measured}</div>""")}</div>
               <div>{(

@@ -8,12 +8,14 @@ namespace Iridium.Dashboard.Pages;
 /// so most are only listed.
 /// </summary>
 /// <param name="earlier">The version before it; null if there is none, or it has been pruned.</param>
+/// <param name="revision">That of the draft which has the code, if it is not deployed.</param>
 internal sealed class VersionSources(
     Visit visit,
     int version,
     IReadOnlyList<PythonModule> code,
     IReadOnlyList<PythonModule>? earlier,
-    SourceMap map
+    SourceMap map,
+    long? revision = null
 )
 {
     /// <summary>The lines of one page. Changed files after the first are shown while all together fit.</summary>
@@ -82,7 +84,14 @@ internal sealed class VersionSources(
     }
 
     private string LinkTo(SourceFile file, int? skip = null) =>
-        visit.Link(visit.Path, ("name", visit.Name), ("version", version), ("file", file.Name), ("skip", skip));
+        visit.Link(
+            visit.Path,
+            ("name", visit.Name),
+            ("version", version),
+            ("revision", revision),
+            ("file", file.Name),
+            ("skip", skip)
+        );
 
     private Html FileRow(SourceFile file)
     {
