@@ -23,9 +23,9 @@ public sealed class StoredDraftTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Drafts_count_toward_the_stored_bytes_but_a_replaced_one_does_not()
+    public async Task Drafts_take_at_most_a_quarter_of_the_stored_bytes_and_a_replaced_one_does_not_count()
     {
-        await _node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxStoredBytes = 250_000 });
+        await _node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxStoredBytes = 1_000_000 });
         for (int round = 0; round < 5; round++)
             await SaveAsync("one", 100_000);
         await SaveAsync("two", 100_000);
@@ -35,6 +35,34 @@ public sealed class StoredDraftTests : IAsyncLifetime
         Assert.InRange((await _node.Tenants.GetAsync("acme"))!.Usage.StoredBytes, 200_000, 210_000);
         Assert.True(await Client.GetDraftHandle("one").DeleteAsync(new(), null, default));
         Assert.InRange((await _node.Tenants.GetAsync("acme"))!.Usage.StoredBytes, 100_000, 105_000);
+        await _node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxStoredBytes = 50_000 });
+        await SaveAsync("two", 40_000);
+    }
+
+    [Fact]
+    public async Task A_draft_needs_room_beside_the_other_stored_bytes()
+    {
+        await _node.DeployAsync("shop", $"text = '{RandomNumberGenerator.GetHexString(100_000)}'", "acme");
+        await _node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxStoredBytes = 40_000 });
+
+        await Assert.ThrowsAsync<QuotaExceededException>(() => SaveAsync("one"));
+    }
+
+    [Fact]
+    public async Task At_the_limit_of_their_number_a_draft_can_only_be_replaced()
+    {
+        await SaveAsync("one");
+        _store.Execute(
+            $"""
+            WITH RECURSIVE copy(n) AS (SELECT 2 UNION ALL SELECT n + 1 FROM copy WHERE n < {DraftTable.MaxDrafts})
+            INSERT INTO iridium_draft (tenant, name, revision, author, is_by_assistant, saved_at, data)
+            SELECT tenant, name || n, revision, author, is_by_assistant, saved_at, data FROM iridium_draft, copy
+            """
+        );
+
+        await SaveAsync("one", 1000);
+
+        Assert.Equal("MaxDrafts", (await Assert.ThrowsAsync<QuotaExceededException>(() => SaveAsync("two"))).Limit);
     }
 
     [Fact]

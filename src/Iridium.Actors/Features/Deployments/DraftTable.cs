@@ -8,7 +8,7 @@ using Iridium.Vm.Image;
 namespace Iridium.Actors.Features.Deployments;
 
 /// <summary>A stored draft without its content.</summary>
-/// <param name="Bytes">About what it counts toward the tenant's stored bytes, which alone bound the drafts.</param>
+/// <param name="Bytes">About what it counts toward the tenant's stored bytes.</param>
 internal sealed record DraftSummary(
     string Name,
     long Revision,
@@ -23,6 +23,9 @@ internal sealed class DraftTable(SqlDatabase database)
 {
     /// <summary>A draft is one row, and one transaction both overwrites the old one and writes the new.</summary>
     public const int MaxBytes = (int)(TransactionSize.Bound / 4);
+
+    /// <summary>Each save adds up the tenant's drafts.</summary>
+    public const int MaxDrafts = 1000;
 
     private const int RowBytes = 400;
 
@@ -121,7 +124,22 @@ internal sealed class DraftTable(SqlDatabase database)
                 long id = await TenantTable.CreateAndLockAsync(transaction, tenant);
                 await ImportTable.RequireNoneAsync(transaction, tenant);
                 await DeletionJobs.RequireNoneAsync(transaction, tenant, name);
-                check(await FindAsync(transaction, tenant, name));
+                List<DraftSummary> all = await transaction.QueryAsync(Summaries(tenant), Read);
+                DraftSummary? replaced = all.Find(one => one.Name == name);
+                check(replaced);
+                long added = RowBytes + json.Length - (replaced?.Bytes ?? 0);
+                // Whoever may only save drafts must not fill the quota, which would stop the tenant's events and runs.
+                if (added > 0 && all.Sum(one => one.Bytes) + added > maxStoredBytes / 4)
+                    throw new QuotaExceededException(
+                        nameof(TenantLimits.MaxStoredBytes),
+                        $"The draft was not stored: the drafts of tenant {tenant} may take {maxStoredBytes / 4:N0} "
+                            + "bytes, a quarter of MaxStoredBytes. Deploy or discard some first."
+                    );
+                if (replaced is null && all.Count >= MaxDrafts)
+                    throw new QuotaExceededException(
+                        nameof(MaxDrafts),
+                        $"Tenant {tenant} has {MaxDrafts:N0} drafts, which is the limit. Deploy or discard one first."
+                    );
                 transaction.Add(Put(id, draft, json));
                 return true;
             })
