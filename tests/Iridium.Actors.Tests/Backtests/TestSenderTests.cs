@@ -1,5 +1,6 @@
 using Iridium.Actors.Features.Backtests;
 using Iridium.Actors.Tests.Events;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Actors.Tests.Backtests;
 
@@ -52,6 +53,7 @@ public sealed class TestSenderTests : EventTest
         DateTimeOffset? next = (await Client.GetDeploymentAsync("app"))!.NextOccurrence;
 
         await SenderTo("app").RunNowAsync("tick");
+        await RunsAsync(RunStatus.Succeeded, 1);
         await SenderTo("app").RunNowAsync("tick");
 
         await NotesAsync("tick 1", "tick 2");
@@ -60,6 +62,30 @@ public sealed class TestSenderTests : EventTest
         await Assert.ThrowsAsync<ArgumentException>(() => SenderTo("app").RunNowAsync("other"));
         var draft = new ProgramSource(Prelude + Ticks.Replace("+= 1", "+= 2"), "app.py");
         Assert.Equal(2, (await Client.GetDeploymentHandle("app").PlanAsync(draft)).Backtest!.Draft.Runs);
+    }
+
+    [Fact]
+    public async Task A_function_that_is_run_now_overlaps_only_if_its_schedule_allows_that()
+    {
+        FakeTimeProvider time = await RestartWithClockAsync();
+        await DeployAsync(
+            "app",
+            """
+            @on(every=5)
+            async def alone(event): await until(lambda: False)
+            @on(every=86400, overlap="allow")
+            async def together(event): await until(lambda: False)
+            """
+        );
+
+        await SenderTo("app").RunNowAsync("together");
+        await SenderTo("app").RunNowAsync("together");
+        await SenderTo("app").RunNowAsync("alone");
+
+        await Assert.ThrowsAsync<ArgumentException>(() => SenderTo("app").RunNowAsync("alone"));
+        time.Advance(TimeSpan.FromSeconds(5));
+        await RunsAsync(RunStatus.Skipped, 1);
+        Assert.Equal(4, await Client.ListRunsAsync().CountAsync());
     }
 
     private TestSender SenderTo(string name) => new(Client.Tenant, name, Client.Context, CancellationToken.None);

@@ -30,7 +30,7 @@ internal sealed class TestSender(string tenant, string name, ClientContext conte
         return await SendAsync(_ => StoredEvent.Parser.ParseFrom(whole)).ConfigureAwait(false);
     }
 
-    /// <summary>Runs a scheduled function. Its schedule goes on as if it had not.</summary>
+    /// <summary>Runs a scheduled function. Its schedule keeps its times, and its <c>overlap</c> applies.</summary>
     public Task<string> RunNowAsync(string function) => SendAsync(now => StoredEvent.OfOccurrence(name, function, now));
 
     private async Task<string> SendAsync(Func<DateTimeOffset, StoredEvent> make)
@@ -43,11 +43,18 @@ internal sealed class TestSender(string tenant, string name, ClientContext conte
             )
             .ConfigureAwait(false);
         // This comes before the event gets its address, because one that was for another deployment stays so.
-        if (EventNames.IsAsk(test.Type) || enabled.Rows.SingleOrDefault()?.Route(test, salt: 0) is not [_, ..])
+        if (EventNames.IsAsk(test.Type) || enabled.Rows.SingleOrDefault()?.Route(test, salt: 0) is not [var route, ..])
             throw new ArgumentException($"'{name}' is turned off, or does not handle this event. Nothing was sent.");
         test.Id = $"test-{Guid.NewGuid():N}";
         (test.Deployment, test.Depth, test.Cause, test.TraceParent) = (name, 0, "", "");
         CallAdmission.TakeCall(node.Tenants[tenant]);
+        if (
+            test.IsOccurrence
+            && !await store
+                .Schedules.TryAdmitAsync(tenant, name, route.Function, test.Id, node.Clock.Now)
+                .ConfigureAwait(false)
+        )
+            throw new ArgumentException("An earlier run of this schedule has not ended. Try again when it has.");
         Task publishing = node.Publisher.PublishAsync(tenant, test, cancellationToken);
         await context
             .Audit.RecordAsync(tenant, $"send the event {test.Id} to {name}", publishing)
