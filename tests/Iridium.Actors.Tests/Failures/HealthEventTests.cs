@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Features.Events;
+using Iridium.Actors.Tests.Archives;
 using Iridium.Actors.Tests.Events;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
@@ -91,6 +92,57 @@ public sealed class HealthEventTests : EventTest
 
         ValueTask<string[]> EnabledAsync() =>
             Client.ListEventsAsync(new() { Type = HealthEvent.Enabled }).Select(one => one.Subject!).ToArrayAsync();
+    }
+
+    [Fact]
+    public async Task The_runs_of_enabling_are_charged_and_end_at_the_ceiling()
+    {
+        await RestartWithClockAsync();
+        IEnumerable<int> numbers = Enumerable.Range(0, 30);
+        string watcher = string.Concat(numbers.Select(n => $"@on('iridium.*')\ndef watch{n}(event): pass\n"));
+        await DeployAsync("app", App);
+        await DeployAsync("pager", watcher);
+        await Client.GetDeploymentHandle("pager").SetStateAsync(DeploymentState.Paused);
+        StorageAccount account = Store.Database.Storage[Client.Tenant];
+        long before = (await account.CountAsync()).Stored;
+
+        await SwitchAsync();
+
+        Assert.InRange(account.Estimate.Stored - before, 30 * 2 * EventLog.RowBytes, long.MaxValue);
+        await StartNodeAsync();
+        await Host.Tenants.SetLimitsAsync(Client.Tenant, new TenantLimits { MaxStoredBytes = 1 });
+        await SwitchAsync();
+        await Assert.ThrowsAsync<QuotaExceededException>(async () =>
+        {
+            for (int round = 0; round < 150; round++)
+                await SwitchAsync();
+        });
+        Assert.Equal(DeploymentState.Disabled, (await Client.GetDeploymentAsync("app"))!.State);
+        await Assert.ThrowsAsync<QuotaExceededException>(() => DeployAsync("new", App));
+        await DeployAsync("app", App + "fixed = True");
+
+        async Task SwitchAsync()
+        {
+            await Client.GetDeploymentHandle("app").SetStateAsync(DeploymentState.Disabled);
+            await Client.GetDeploymentHandle("app").SetStateAsync(DeploymentState.Active);
+        }
+    }
+
+    [Fact]
+    public async Task The_id_that_is_left_of_an_enabling_keeps_no_archive_out()
+    {
+        await StartNodeAsync();
+        await DeployAsync("app", App, "acme");
+        IridiumClient acme = Client.ForTenant("acme");
+        await acme.DeleteDeploymentAsync("app");
+        long tenant = Database.Scalar("SELECT id FROM iridium_tenant WHERE name = 'acme'");
+
+        await Store.Events.PruneAsync(tenant, DateTimeOffset.UtcNow.AddDays(1));
+
+        Assert.Equal(1, Database.Count("iridium_event WHERE type IS NULL"));
+        await Client.ForTenant("copy").ImportAsync(await acme.ExportAsync());
+        await DeployAsync("app", App, "other");
+        await acme.ImportAsync(await Client.ForTenant("other").ExportAsync());
     }
 
     [Fact]

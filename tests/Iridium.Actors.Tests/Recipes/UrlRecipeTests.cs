@@ -94,6 +94,74 @@ public sealed class UrlRecipeTests : IAsyncLifetime
         Assert.Equal(_server.Host, await HostAsync());
     }
 
+    [Theory]
+    [InlineData("replace")]
+    [InlineData("delete")]
+    [InlineData("deploy")]
+    [InlineData("cancel")]
+    public async Task The_key_ends_at_the_latest_url_with_its_paths_whatever_comes_in_between(string change)
+    {
+        using var store = new TestStore();
+        using var caller = new CancellationTokenSource();
+        var faults = new FaultyStore();
+        await using TestNode node = await TestNode.StartAsync(
+            store.Location,
+            configure: options =>
+            {
+                options.Secrets.Keys = Convert.ToBase64String(_key);
+                options.Modules.Http.AllowedHosts = "*";
+            },
+            build: iridium => faults.Install(iridium.AddUrlRecipe(version: 1, "booking.created"), store.Location)
+        );
+        IridiumClient acme = node.Client.ForTenant("acme");
+        IDeploymentHandle automation = acme.GetDeploymentHandle(Name);
+        await acme.InstallRecipeAsync(Name, With("https://first.test/"));
+        await SetKeyAsync("/old");
+        faults.Before = operation =>
+        {
+            if (operation.Name != (change == "cancel" ? "deploy" : "secret"))
+                return Task.CompletedTask;
+            faults.Before = FaultyStore.Pass;
+            return change switch
+            {
+                "replace" => SetKeyAsync("/new"),
+                "delete" => acme.Secrets.DeleteAsync(Name),
+                "deploy" => automation.RollbackAsync(),
+                _ => caller.CancelAsync(),
+            };
+        };
+
+        Task saving = automation.SetSettingsAsync(
+            With("https://second.test/").Settings!,
+            cancellationToken: caller.Token
+        );
+        await saving.ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+        );
+
+        string[] expected = change switch
+        {
+            "replace" => ["second.test/new"],
+            "delete" => [],
+            "deploy" => ["first.test/old"],
+            _ => ["second.test/old"],
+        };
+        Assert.Equal(expected, (await acme.Secrets.ListAsync()).Select(one => one.Use.Host + one.Use.Paths?[0]));
+        Assert.False(saving.IsFaulted);
+
+        Task SetKeyAsync(string path) =>
+            acme.Secrets.SetAsync(
+                Name,
+                Key,
+                new()
+                {
+                    Host = "first.test",
+                    Sign = "standard",
+                    Paths = [path],
+                }
+            );
+    }
+
     [Fact]
     public async Task A_secret_that_is_sent_never_follows_the_url()
     {

@@ -178,10 +178,7 @@ internal sealed class ImportTable(SqlDatabase database)
         {
             // A request that has come before its tenant's archive leaves only a logged ask, and a deployment that
             // was deleted leaves the event of its first version.
-            SqlText isData = SqlText.If(
-                kind == "event",
-                $"AND NOT {EventLog.IsAsk} AND COALESCE(e.type, '') <> {EventNames.Enabled}"
-            );
+            SqlText isData = SqlText.If(kind == "event", $"AND {EventLog.IsData}");
             SqlText table = SqlText.Raw($"iridium_{kind}");
             SqlText any = $"SELECT 1 FROM {table} e WHERE tenant = {tenantId} {isData} LIMIT 1";
             if (await transaction.FindAsync<bool>(any))

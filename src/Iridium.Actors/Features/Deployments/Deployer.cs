@@ -142,6 +142,9 @@ internal sealed class Deployer(
             .ConfigureAwait(false);
         if (candidate.IsUnchanged)
             return await ConfirmAsync(candidate.Current!).ConfigureAwait(false);
+        bool isEnabled = candidate.Template is { Version: 1, ProgramKind: ProgramKind.Service };
+        if (isEnabled)
+            await node.Publisher.AdmitEnablingAsync(store, tenant, name).ConfigureAwait(false);
         DeploymentPlan? plan = null;
         if (options.SkipPlan)
             await CheckMigrationsAsync(candidate).ConfigureAwait(false);
@@ -171,7 +174,6 @@ internal sealed class Deployer(
         cancellationToken.ThrowIfCancellationRequested();
         string rollback = template.RolledBackTo > 0 ? $", a rollback to version {template.RolledBackTo}" : "";
         string action = $"deploy version {record.Version} of {name}{rollback}{DescribeSettings(candidate)}";
-        bool isEnabled = template is { Version: 1, ProgramKind: ProgramKind.Service };
         Task<bool> adding = store.Deployments.AddAsync(record, isEnabled ? store.Health : null);
         bool isAdded = await context
             .Audit.RecordAsync(tenant, action, adding, added => added ? "deployed" : "another deploy came first")
@@ -237,6 +239,9 @@ internal sealed class Deployer(
     /// <remarks>A deploy that changes nothing announces it too: an earlier one may have failed before it did.</remarks>
     private async Task<Deployment> ConfirmAsync(DeploymentRecord written)
     {
+        // The version is stored, so its key must follow even if the caller gives up during the announcement.
+        if (name == UrlRecipe.Name)
+            await UrlRecipe.BindKeyAsync().ConfigureAwait(false);
         // A call finds a first version by its name, but an ask knows only the versions that were announced.
         bool hasHooks = Handler.Parse(written.Handlers ?? "").Any(handler => handler.IsHook);
         if (written.Version > 1 || hasHooks)
@@ -246,9 +251,7 @@ internal sealed class Deployer(
         DeploymentRecord? stored = await store
             .Deployments.FindAsync(tenant, name, written.Version)
             .ConfigureAwait(false);
-        Deployment deployed = await node.Catalog.DescribeAsync(stored ?? written).ConfigureAwait(false);
-        await UrlRecipe.BindKeyAsync(deployed).ConfigureAwait(false);
-        return deployed;
+        return await node.Catalog.DescribeAsync(stored ?? written).ConfigureAwait(false);
     }
 
     private Task<DeploymentRecord?> FindAsync() =>

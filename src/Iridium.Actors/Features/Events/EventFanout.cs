@@ -64,10 +64,8 @@ internal sealed class EventFanout(SqlDatabase database, EventLog log)
         var tenants = await database.QueryAsync<string>(NodeTask.Polling, Sweepable).ConfigureAwait(false);
         foreach (string tenant in tenants)
         {
-            if (await FindFirstAsync(tenant).ConfigureAwait(false) is not { } first)
-                continue;
-            EventRoute[] added = await RoutePieceAsync(tenant, first, now).ConfigureAwait(false);
-            database.Storage.Add(tenant, 2 * EventLog.RowBytes * added.Length);
+            if (await FindFirstAsync(tenant).ConfigureAwait(false) is { } first)
+                await RoutePieceAsync(tenant, first, now).ConfigureAwait(false);
         }
         return tenants.Count > 0;
     }
@@ -98,7 +96,10 @@ internal sealed class EventFanout(SqlDatabase database, EventLog log)
             $"DELETE FROM iridium_fanout WHERE {isUnchanged}",
             $"UPDATE iridium_fanout SET routed_to = {piece.LastOrDefault()?.Route.Deployment} WHERE {isUnchanged}"
         );
-        return await database.WriteAsync(tenant, "route", WriteAsync).ConfigureAwait(false);
+        EventRoute[] routes = await database.WriteAsync(tenant, "route", WriteAsync).ConfigureAwait(false);
+        // A publisher adds its routes again, which can only bring the next count forward.
+        database.Storage.Add(tenant, 2 * EventLog.RowBytes * routes.Length);
+        return routes;
 
         async ValueTask<EventRoute[]> WriteAsync(SqlTransaction transaction)
         {

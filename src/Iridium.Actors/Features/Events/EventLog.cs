@@ -63,6 +63,12 @@ internal sealed class EventLog(SqlDatabase database)
     /// <summary>The condition that an event <c>e</c> is the ask of a hook. It is never null.</summary>
     public static readonly SqlText IsAsk = $"(COALESCE(e.webhook, '') = '{SqlText.Raw(Asks)}')";
 
+    /// <summary>Likewise marks the events that a deployment is enabled, because an id outlives its type.</summary>
+    private const string Enablings = "/enabled";
+
+    /// <summary>The condition that an event <c>e</c> is neither an ask nor an enabling.</summary>
+    public static readonly SqlText IsData = $"(COALESCE(e.webhook, '') NOT IN ({Asks}, {Enablings}))";
+
     /// <summary>What <see cref="ToHeader"/> needs from an event <c>e</c>.</summary>
     public static readonly SqlText HeaderColumns = $"e.id, e.type, e.source, e.subject, e.addressee, e.happened_at";
 
@@ -273,6 +279,7 @@ internal sealed class EventLog(SqlDatabase database)
         bool isOfWebhook = header.Source.StartsWith(EventNames.WebhookSourcePrefix, StringComparison.Ordinal);
         string? sender =
             EventNames.IsAsk(header.Type) ? Asks
+            : header.Type == EventNames.Enabled ? Enablings
             : isOfWebhook ? header.Source[EventNames.WebhookSourcePrefix.Length..]
             : null;
         (string, SqlValue)[] columns =

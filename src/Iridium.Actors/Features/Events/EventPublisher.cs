@@ -80,6 +80,18 @@ internal sealed class EventPublisher(
         }
     }
 
+    /// <summary>Admits the event that a deployment is enabled. Call it before the change that publishes it.</summary>
+    /// <remarks>A full tenant can still deploy, but could queue runs without end by switching off and on.</remarks>
+    /// <exception cref="QuotaExceededException">The tenant has reached its ceiling.</exception>
+    public async Task AdmitEnablingAsync(ProgramStore store, string tenant, string deployment)
+    {
+        string subject = $"'{deployment}' was not enabled, because the event that reports it";
+        if ((await tenants.GetAsync(tenant).ConfigureAwait(false)).Limits.MaxStoredBytes is { } limit)
+            await store
+                .Database.Storage.RequireRoomAsync(tenant, EventLog.RowBytes, StorageCount.CeilingOf(limit), subject)
+                .ConfigureAwait(false);
+    }
+
     /// <summary>Charges an event that has just been committed, and starts its delivery.</summary>
     /// <param name="latestDeletion">See <see cref="InboxPage.LatestDeletion"/>.</param>
     public void Deliver(

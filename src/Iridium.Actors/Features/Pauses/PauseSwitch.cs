@@ -33,6 +33,8 @@ internal sealed class PauseSwitch(string tenant, ClientContext context, NodeServ
             await store.States.FinishDisablingAsync(tenant, seen.Name, node.Clock.Now).ConfigureAwait(false);
         // A paused deployment misses no event, so the end of a pause is no news.
         bool isEnabled = seen.State == DeploymentState.Disabled && state != seen.State;
+        if (isEnabled)
+            await node.Publisher.AdmitEnablingAsync(store, tenant, seen.Name).ConfigureAwait(false);
         if (
             !await store
                 .States.TrySetAsync(seen, state, node.Clock.Now, isEnabled ? AnnounceAsync : null)

@@ -70,21 +70,36 @@ internal sealed class UrlRecipe(IridiumClient client)
             return null;
         string key = $"whsec_{Convert.ToBase64String(RandomNumberGenerator.GetBytes(32))}";
         await client.Secrets.SetAsync(Name, key, use, cancellationToken).ConfigureAwait(false);
+        await BindKeyAsync().ConfigureAwait(false);
         return key;
     }
 
-    /// <summary>Binds the key, if there is one, to the host of a version that has been stored.</summary>
-    public async Task BindKeyAsync(Deployment deployment)
+    /// <summary>Binds the key, if there is one, to the host of the latest version.</summary>
+    /// <remarks>It looks again after each write, because a new key or version can have come in between.</remarks>
+    public async Task BindKeyAsync()
     {
-        if (FindUse(deployment.Name, deployment.Settings) is not { } use)
-            return;
-        StoredSecret? stored = await client
-            .Context.UseStoreAsync(store => store.Secrets.FindAsync(client.Tenant, Name), CancellationToken.None)
-            .ConfigureAwait(false);
-        // Any other secret of that name is sent with each request, and so must never follow a URL.
-        if (stored?.Describe().Use.Sign is null || stored.Host == use.Host)
-            return;
-        if (new SecretKeys(client.Context.Options.Secrets).Decrypt(stored) is { } keys)
-            await client.Secrets.SetAsync(Name, keys, use).ConfigureAwait(false);
+        while (
+            await client.GetDeploymentAsync(Name).ConfigureAwait(false) is { } latest
+            && FindUse(Name, latest.Settings) is { Host: var host }
+        )
+        {
+            StoredSecret? stored = await client
+                .Context.UseStoreAsync(store => store.Secrets.FindAsync(client.Tenant, Name), CancellationToken.None)
+                .ConfigureAwait(false);
+            // Any other secret of that name is sent with each request, and so must never follow a URL.
+            if (stored?.Describe().Use is not { Sign: not null } old || stored.Host == host)
+                return;
+            if (new SecretKeys(client.Context.Options.Secrets).Decrypt(stored) is not { } keys)
+                return;
+            var use = new SecretUse
+            {
+                Host = host,
+                Sign = old.Sign,
+                Paths = old.Paths,
+            };
+            await new IridiumSecrets(client.Tenant, client.Context)
+                .SetAsync(Name, keys, use, stored, CancellationToken.None)
+                .ConfigureAwait(false);
+        }
     }
 }

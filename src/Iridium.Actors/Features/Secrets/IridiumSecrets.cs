@@ -8,7 +8,17 @@ namespace Iridium.Actors.Features.Secrets;
 /// <inheritdoc cref="IIridiumSecrets"/>
 internal sealed class IridiumSecrets(string tenant, ClientContext context) : IIridiumSecrets
 {
-    public async Task SetAsync(string name, string value, SecretUse use, CancellationToken cancellationToken = default)
+    public Task SetAsync(string name, string value, SecretUse use, CancellationToken cancellationToken = default) =>
+        SetAsync(name, value, use, seen: null, cancellationToken);
+
+    /// <param name="seen">If given, nothing is written unless this is still the stored secret.</param>
+    public async Task SetAsync(
+        string name,
+        string value,
+        SecretUse use,
+        StoredSecret? seen,
+        CancellationToken cancellationToken
+    )
     {
         Names.ValidateLabel(name, nameof(name), "A secret's name");
         ArgumentNullException.ThrowIfNull(value);
@@ -21,9 +31,14 @@ internal sealed class IridiumSecrets(string tenant, ClientContext context) : IIr
             throw SecretTable.SharedWorker(tenant);
         var secret = new StoredSecret(tenant, name, use.Host, use.ToStored(), node.Clock.Now);
         var confirmation = new RevisionConfirmation(node, store);
-        Task writing = store.Secrets.SetAsync(keys.Encrypt(secret, value), owner.Limits.MaxStoredBytes);
+        Task<bool> writing = store.Secrets.SetAsync(keys.Encrypt(secret, value), owner.Limits.MaxStoredBytes, seen);
         await context
-            .Audit.RecordAsync(tenant, $"set the secret {name} for {use.Host} ({use.Place})", writing)
+            .Audit.RecordAsync(
+                tenant,
+                $"set the secret {name} for {use.Host} ({use.Place})",
+                writing,
+                hasEffect: isSet => isSet
+            )
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
         // The host may know the value already, so all nodes must search its responses from now on.

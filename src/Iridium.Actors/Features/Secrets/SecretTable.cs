@@ -64,22 +64,30 @@ internal sealed class SecretTable(SqlDatabase database)
             """
         );
 
-    public async Task SetAsync(StoredSecret secret, long? maxStoredBytes)
+    /// <returns>False if <paramref name="seen"/> has been replaced or deleted. Nothing was written then.</returns>
+    public async Task<bool> SetAsync(StoredSecret secret, long? maxStoredBytes, StoredSecret? seen = null)
     {
         long bytes = secret.Ciphertext.Length + secret.Use.Length;
         // A credential that has leaked must be replaceable even when the tenant is over its limit.
-        if (await FindAsync(secret.Tenant, secret.Name).ConfigureAwait(false) is null)
+        if ((seen ?? await FindAsync(secret.Tenant, secret.Name).ConfigureAwait(false)) is null)
             await database
                 .Storage.RequireRoomAsync(secret.Tenant, bytes, maxStoredBytes, "The secret")
                 .ConfigureAwait(false);
-        await WriteAsync(secret).ConfigureAwait(false);
+        bool isSet = await WriteAsync(secret, seen).ConfigureAwait(false);
         database.Storage.Add(secret.Tenant, bytes);
+        return isSet;
     }
 
-    private Task<bool> WriteAsync(StoredSecret secret) =>
+    private Task<bool> WriteAsync(StoredSecret secret, StoredSecret? seen) =>
         database.WriteAsync(secret.Tenant, "secret", async transaction =>
         {
             long tenant = await TenantTable.CreateAndLockAsync(transaction, secret.Tenant);
+            SqlText row = $"FROM iridium_secret WHERE tenant = {tenant} AND name = {secret.Name}";
+            if (
+                seen is not null
+                && !await transaction.FindAsync<bool>($"SELECT ciphertext = {seen.Ciphertext} {row} {Db.Lock}")
+            )
+                return false;
             SqlStatement shared = transaction.Add<long>(
                 $"SELECT id FROM iridium_tenant WHERE id = {tenant} AND isolation LIKE 'shared:%'"
             );
