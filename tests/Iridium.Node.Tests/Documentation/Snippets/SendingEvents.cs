@@ -8,11 +8,12 @@ namespace Iridium.Node.Tests.Documentation.Snippets;
 public sealed class SendingEvents
 {
     [Fact]
-    public async Task A_new_automation_alone_gets_the_bookings_that_exist()
+    public async Task A_new_automation_alone_gets_the_bookings_that_exist_once_unless_its_tenant_is_full()
     {
+        var all = new Bookings();
         await using IridiumTestHost host = await IridiumTestHost.StartAsync(services =>
         {
-            IIridiumBuilder iridium = services.AddSingleton<Bookings>().AddIridium();
+            IIridiumBuilder iridium = services.AddSingleton(all).AddIridium();
             // begin-snippet: url-recipe
             iridium.AddUrlRecipe(version: 1, "booking.created", "booking.cancelled");
             services.Configure<IridiumOptions>(options => options.Modules.Http.AllowedHosts = "*");
@@ -24,16 +25,24 @@ public sealed class SendingEvents
                     if (health.Type != HealthEvent.Enabled)
                         return;
                     IIridiumClient tenant = scope.GetRequiredService<IIridiumClient>().ForTenant(health.Tenant);
-                    foreach (Booking booking in scope.GetRequiredService<Bookings>().Upcoming(health.Tenant))
+                    Bookings bookings = scope.GetRequiredService<Bookings>();
+                    try
                     {
-                        // The handler can be called again, so the id is the same each time.
-                        var known = new IridiumEvent("booking.created", booking)
+                        foreach (Booking booking in bookings.Upcoming(health.Tenant))
                         {
-                            Id = $"{health.Id}/{booking.Id}",
-                            Subject = booking.Id,
-                            Deployment = health.Deployment,
-                        };
-                        await tenant.PublishAsync(known, cancellation);
+                            var known = new IridiumEvent("booking.created", booking)
+                            {
+                                Id = $"catch-up/{health.Deployment}/{booking.Id}",
+                                Subject = booking.Id,
+                                Deployment = health.Deployment,
+                            };
+                            await tenant.PublishAsync(known, cancellation);
+                        }
+                    }
+                    catch (QuotaExceededException full) when (full.RetryAfter is null)
+                    {
+                        // The tenant is full. Throwing would hold up this deployment's later health events.
+                        bookings.CatchUpLater(health.Tenant, health.Deployment);
                     }
                 }
             );
@@ -49,8 +58,22 @@ public sealed class SendingEvents
             await host.Clock.AdvanceAsync(TimeSpan.Zero);
         }
 
+        await SwitchAsync();
+
         Assert.Equal(["second", "first"], await acme.ListRunsAsync().Select(run => run.Deployment).ToArrayAsync());
         Assert.Equal("Send events to a URL", Assert.Single(await acme.ListRecipesAsync()).Title);
+        await host
+            .Services.GetRequiredService<IIridiumTenants>()
+            .SetLimitsAsync("acme", new TenantLimits { MaxStoredBytes = 1 });
+        await SwitchAsync();
+        Assert.Equal(["acme first"], all.Postponed);
+
+        async Task SwitchAsync()
+        {
+            await acme.GetDeploymentHandle("first").SetStateAsync(DeploymentState.Disabled);
+            await acme.GetDeploymentHandle("first").SetStateAsync(DeploymentState.Active);
+            await host.Clock.AdvanceAsync(TimeSpan.Zero);
+        }
     }
 
     private sealed record Booking(string Id);
@@ -60,5 +83,9 @@ public sealed class SendingEvents
         private readonly Dictionary<string, Booking[]> _all = new() { ["acme"] = [new("booking-7")] };
 
         public Booking[] Upcoming(string tenant) => _all[tenant];
+
+        public List<string> Postponed { get; } = [];
+
+        public void CatchUpLater(string tenant, string? deployment) => Postponed.Add($"{tenant} {deployment}");
     }
 }
