@@ -19,7 +19,11 @@ internal static class ToolServer
         server.ToolCollection =
         [
             .. AssistantTool
-                .CreateAll(connect)
+                .CreateAll(connect, text => new CallToolResult
+                {
+                    IsError = true,
+                    Content = [new TextContentBlock { Text = text }],
+                })
                 .Select(tool => McpServerTool.Create(tool, new() { ReadOnly = tool.Name != AutomationTools.Propose })),
         ];
     }

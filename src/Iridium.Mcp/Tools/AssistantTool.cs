@@ -13,7 +13,9 @@ internal delegate ApiClient Connector(CancellationToken aborted);
 /// One of the <see cref="AutomationTools"/>. Every result and error passes here, so none is unbounded or has the
 /// address of a link or a webhook.
 /// </summary>
-internal sealed class AssistantTool(AIFunction method, Connector connect) : DelegatingAIFunction(method)
+/// <param name="toError">Makes the result that reports a mistake.</param>
+internal sealed class AssistantTool(AIFunction method, Connector connect, Func<string, object> toError)
+    : DelegatingAIFunction(method)
 {
     /// <summary>About 15,000 tokens.</summary>
     public const int MaxLength = 60_000;
@@ -29,8 +31,8 @@ internal sealed class AssistantTool(AIFunction method, Connector connect) : Dele
         ),
     ];
 
-    public static AIFunction[] CreateAll(Connector connect) =>
-        [.. Methods.Select(method => new AssistantTool(method, connect))];
+    public static AIFunction[] CreateAll(Connector connect, Func<string, object>? toError = null) =>
+        [.. Methods.Select(method => new AssistantTool(method, connect, toError ?? (text => new ErrorContent(text))))];
 
     protected override async ValueTask<object?> InvokeCoreAsync(
         AIFunctionArguments arguments,
@@ -51,7 +53,7 @@ internal sealed class AssistantTool(AIFunction method, Connector connect) : Dele
         }
         catch (Exception failure) when (Explain(failure) is { } text)
         {
-            return new ErrorContent(Bound(text));
+            return toError(Bound(text));
         }
     }
 

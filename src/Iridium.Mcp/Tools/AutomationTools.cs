@@ -95,6 +95,8 @@ internal sealed class AutomationTools(ApiClient api)
             string author = draft.IsByAssistant ? $"the assistant of {draft.Author}" : draft.Author;
             WriteSource($"Draft that is not deployed: revision {draft.Revision}, by {author}", draft.Source);
             WriteList("Its settings", [.. draft.Settings?.Select(one => $"{one.Key} = {Quote(one.Value)}") ?? []]);
+            if (draft.BaseVersion != (current?.Version ?? 0))
+                Write($"\nIt is a change of version {draft.BaseVersion}, so it cannot be deployed. Propose it anew.");
             Write($"\nIts note: {Quote(draft.Note ?? "")}");
         }
         int version = current?.Version ?? 0;

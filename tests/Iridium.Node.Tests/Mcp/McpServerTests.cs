@@ -36,6 +36,7 @@ public sealed class McpServerTests(McpApplication app) : IClassFixture<McpApplic
 
         Assert.True(forbidden.IsError);
         Assert.Contains("needs the role", TextOf(forbidden));
+        Assert.EndsWith("this permission.", TextOf(forbidden));
         Assert.NotEqual(true, saved.IsError);
         Assert.Contains($"{app.Address}/automations/proposal?name=greet&tenant=acme", TextOf(saved));
 

@@ -69,8 +69,10 @@ internal static class ProposalPage
         );
         // The person may have read the other files of an earlier revision.
         bool isReplaced = visit.Number("revision") is { } seen && seen != draft.Revision;
-        Html measured = review?.Plan is { } tried
-            ? PlanView.Render(visit, tried)
+        // The plan of a stale draft would say that it can be deployed.
+        Html measured =
+            isStale ? Muted(T("It is tried when it is up to date."))
+            : review?.Plan is { } tried ? PlanView.Render(visit, tried)
             : When(review is not null, $"{Muted(T("Your role does not allow you to try this draft."))}");
         string title = T($"Draft of “{await AutomationView.ReadTitleAsync(visit, visit.Name)}”");
         Html content = $"""
