@@ -49,6 +49,10 @@ items:
     href: ../embed/client.md
   - name: Test scripts and applications
     href: ../embed/testing.md
+  - name: Embed the dashboard
+    href: ../embed/embedding-the-dashboard.md
+  - name: Run your application
+    href: ../embed/running-your-application.md
   - name: Release your application
     href: ../embed/releasing-your-application.md
   - name: Let an assistant propose automations
@@ -124,12 +128,26 @@ items:
     href: ../reference/http-api.md
   - name: Configuration
     href: ../reference/configuration.md
+  - name: Rules of calls and tasks
+    href: ../reference/call-rules.md
+  - name: Rules of events and schedules
+    href: ../reference/event-rules.md
+  - name: Rules of host functions
+    href: ../reference/host-function-rules.md
+  - name: Rules of deploys
+    href: ../reference/deploy-rules.md
   - name: State migration rules
     href: ../reference/state-migration-rules.md
   - name: Limits of a tenant
     href: ../reference/tenant-limits.md
   - name: Statuses, retries and batches
     href: ../reference/statuses-retries-and-batches.md
+  - name: Jobs, deletion and retention
+    href: ../reference/jobs-deletion-and-retention.md
+  - name: Rules of archives
+    href: ../reference/archive-rules.md
+  - name: Security model
+    href: ../reference/security-model.md
   - name: Faults and telemetry
     href: ../reference/faults-and-telemetry.md
   - name: Assembly language

@@ -14,6 +14,7 @@ namespace Iridium.Node.Tests.Documentation;
 public sealed class ReleasingTests : IAsyncLifetime
 {
     private static readonly Page Guide = new("docs/embed/releasing-your-application.md");
+    private static readonly Page Reference = new("docs/reference/host-function-rules.md");
 
     private readonly Daemon _tool = new();
     private readonly Comments _comments = new();
@@ -121,7 +122,7 @@ public sealed class ReleasingTests : IAsyncLifetime
     private static string[] Scripts =>
         [.. Guide.Blocks.Where(block => block.File == "escalate.py").Select(block => block.Text)];
 
-    private static void AssertShown(string text) => Assert.Contains(text.Trim(), Guide.Text);
+    private static void AssertShown(string text) => Assert.Contains(text.Trim(), Guide.Text + Reference.Text);
 
     private async Task DeployAsync(string script) =>
         (await _tool.RunAsync("deploy", _tool.Folder.File("escalate.py", script))).Succeeded();

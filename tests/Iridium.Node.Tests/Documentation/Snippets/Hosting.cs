@@ -251,16 +251,3 @@ internal sealed class CustomerHooks(IWebhooks webhooks) : ITenantHostFunctions
 }
 
 // end-snippet
-
-internal interface IAccounts
-{
-    void Move(string source, string receiver);
-}
-
-// begin-snippet: host-former-name
-internal sealed class Bank(IAccounts accounts)
-{
-    [FormerName("Move")]
-    public void Transfer(string source, [FormerName("target")] string receiver) => accounts.Move(source, receiver);
-}
-// end-snippet

@@ -24,10 +24,8 @@ internal static class Releasing
             .Services.AddIridium(options => options.Node.Alias = $"replica-{Guid.NewGuid():N}"[..16])
             .UseSqlite(store)
             .AddHostModule<THelpdesk>("helpdesk");
-        // begin-snippet: releasing-replica
         iridium.UseCluster("127.0.0.1");
         builder.Services.AddHealthChecks().AddIridium();
-        // end-snippet
         return await RunAsync(builder, args);
     }
 
