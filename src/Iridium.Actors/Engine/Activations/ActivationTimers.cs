@@ -3,7 +3,7 @@ namespace Iridium.Actors.Engine.Activations;
 /// <summary>
 /// Remembers which timers of an activation are set, so that a busy program does not set them again and again.
 /// </summary>
-internal sealed class ActivationTimers(IActivationClock host)
+internal sealed class ActivationTimers(IActivationHost host)
 {
     /// <summary>Output holds back no effect, so it is stored in batches.</summary>
     private static readonly TimeSpan OutputDelay = TimeSpan.FromMilliseconds(250);

@@ -11,7 +11,7 @@ internal sealed class MemoryUse(
     RequestQueue requests,
     ReplyRouter callers,
     OutputFeed output,
-    IMemoryHost host
+    IActivationHost host
 )
 {
     /// <summary>Whether fetched failures wait for the next commit, and keep their room until then.</summary>

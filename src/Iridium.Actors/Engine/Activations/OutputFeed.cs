@@ -11,7 +11,7 @@ internal sealed class OutputFeed(
     StepChannel steps,
     PendingWork work,
     ReplyRouter callers,
-    IActivationClock host
+    IActivationHost host
 )
 {
     private Subscriptions? _subscriptions;

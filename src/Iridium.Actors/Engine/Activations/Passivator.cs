@@ -16,7 +16,7 @@ internal sealed class Passivator(
     PendingWork work,
     OutputFeed output,
     IridiumOptions options,
-    IPassivationHost host
+    IActivationHost host
 )
 {
     /// <summary>How long a program stays at least while <see cref="PendingWork.IsInExchange"/>.</summary>

@@ -10,7 +10,7 @@ internal sealed class PendingWork(
     RequestQueue requests,
     ReplyRouter callers,
     CommitGate gate,
-    IWorkHost host
+    IActivationHost host
 )
 {
     public bool IsCommitting => !gate.IsOpen;

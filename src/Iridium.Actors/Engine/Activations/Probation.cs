@@ -6,7 +6,7 @@ namespace Iridium.Actors.Engine.Activations;
 /// <summary>
 /// Decides when a suspect has survived the work that it had when it was activated; see <see cref="Quarantine"/>.
 /// </summary>
-internal sealed class Probation(Activation activation, CatalogRow row, StepChannel steps, IProbationHost host)
+internal sealed class Probation(Activation activation, CatalogRow row, StepChannel steps, IActivationHost host)
 {
     /// <summary>How often to look whether a program that gets no messages has passed.</summary>
     public static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(100);

@@ -39,7 +39,7 @@ internal sealed class ProgramEffects(
 
     public HostCallRunner HostCalls => StartedCalls ??= createHostCalls();
 
-    /// <inheritdoc cref="IDeletionHost.LatestDeletion"/>
+    /// <inheritdoc cref="IActivationHost.LatestDeletion"/>
     public long? LatestDeletion => outlets.Transmitter.LatestDeletion.Value;
 
     /// <summary>
@@ -69,7 +69,7 @@ internal sealed class ProgramEffects(
         return _outputRate?.Delay is { Ticks: > 0 } output ? new Pause(ProgramStatus.Throttled, null, output) : null;
     }
 
-    /// <inheritdoc cref="ILimitHost.FindOverrun"/>
+    /// <inheritdoc cref="IActivationHost.FindOverrun"/>
     public string? FindOverrun()
     {
         string? overrun = activation.Tenant.Overrun;

@@ -6,7 +6,12 @@ namespace Iridium.Actors.Engine.Activations;
 /// Takes a program through what precedes its first step: memory, a seat in a worker, a turn on probation if it is a
 /// suspect, and its history from the store.
 /// </summary>
-internal sealed class ProgramLoader(Activation activation, CatalogRow row, ActivationSettings node, ILoaderHost host)
+internal sealed class ProgramLoader(
+    Activation activation,
+    CatalogRow row,
+    ActivationSettings node,
+    IActivationHost host
+)
 {
     /// <summary>
     /// How long a recovered program waits for the request that activated it, which may have been withdrawn.

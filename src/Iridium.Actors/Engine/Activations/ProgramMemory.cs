@@ -45,7 +45,7 @@ internal sealed class ProgramMemory(Activation activation, MemoryBudget budget, 
     /// <inheritdoc cref="MemoryBudget.Decline"/>
     public void Decline() => budget.Decline(_reservation);
 
-    /// <inheritdoc cref="IMemoryHost.TryHold"/>
+    /// <inheritdoc cref="IActivationHost.TryHold"/>
     public bool TryHold(long bytes)
     {
         long growth = bytes - _heldBytes;
@@ -53,7 +53,7 @@ internal sealed class ProgramMemory(Activation activation, MemoryBudget budget, 
         return growth == 0 || activation.Tenant.Hold(growth) || growth < 0;
     }
 
-    /// <inheritdoc cref="IMemoryHost.ClaimRoom"/>
+    /// <inheritdoc cref="IActivationHost.ClaimRoom"/>
     public long ClaimRoom(long bytes)
     {
         bool isNew = _room is null;
@@ -66,7 +66,7 @@ internal sealed class ProgramMemory(Activation activation, MemoryBudget budget, 
         return 0;
     }
 
-    /// <inheritdoc cref="IMemoryHost.ReleaseRoom"/>
+    /// <inheritdoc cref="IActivationHost.ReleaseRoom"/>
     public void ReleaseRoom()
     {
         _room?.Claim.Dispose();

@@ -80,21 +80,21 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     private HostCallRunner? Calls => _parts.Effects.StartedCalls;
 
-    DateTimeOffset IActivationClock.Now => _parts.Clock.Now;
+    DateTimeOffset IActivationHost.Now => _parts.Clock.Now;
 
-    long IActivationClock.Milliseconds => _parts.Clock.Environment.Milliseconds;
+    long IActivationHost.Milliseconds => _parts.Clock.Environment.Milliseconds;
 
-    long IIntakeHost.Generation => _parts.Storage.Generation;
+    long IActivationHost.Generation => _parts.Storage.Generation;
 
-    long? IDeletionHost.LatestDeletion => _parts.Effects.LatestDeletion;
+    long? IActivationHost.LatestDeletion => _parts.Effects.LatestDeletion;
 
-    bool IIntakeHost.HasLease => _parts.Storage.HasLease;
+    bool IActivationHost.HasLease => _parts.Storage.HasLease;
 
-    bool IWorkHost.HasCallsInFlight => Calls?.Bytes > 0;
+    bool IActivationHost.HasCallsInFlight => Calls?.Bytes > 0;
 
-    bool IWorkHost.IsInHostFunction => Calls is { IsInHostFunction: true };
+    bool IActivationHost.IsInHostFunction => Calls is { IsInHostFunction: true };
 
-    long[] ILoaderHost.RunningCalls => Calls?.Running ?? [];
+    long[] IActivationHost.RunningCalls => Calls?.Running ?? [];
 
     public static Props Props(Activation activation, ActivationSettings settings, PartsFactory createParts) =>
         Akka.Actor.Props.CreateBy(new Producer(activation, settings, createParts));
@@ -231,18 +231,18 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
         _machine.OnSettingsChanged(_parts.Memory.IsAdmitted, _parts.Worker.IsInWrongWorker);
     }
 
-    Pause? ILimitHost.FindLimit() => _parts.Effects.FindPause();
+    Pause? IActivationHost.FindLimit() => _parts.Effects.FindPause();
 
-    bool ILimitHost.HasRoomToRun() => _parts.Memory.MayRun();
+    bool IActivationHost.HasRoomToRun() => _parts.Memory.MayRun();
 
-    string? ILimitHost.FindOverrun() => _parts.Effects.FindOverrun();
+    string? IActivationHost.FindOverrun() => _parts.Effects.FindOverrun();
 
-    bool ILoaderHost.TakeSeat() => _parts.Worker.Take();
+    bool IActivationHost.TakeSeat() => _parts.Worker.Take();
 
-    void ILoaderHost.Load(ProgramRecord? claim) =>
+    void IActivationHost.Load(ProgramRecord? claim) =>
         _parts.Storage.LoadAsync(claim).PipeTo(_self, success: program => new Loaded(program));
 
-    void IStepHost.Send(Step step, bool needsPermit)
+    void IActivationHost.Send(Step step, bool needsPermit)
     {
         Calls?.NoteStepSent();
         if (needsPermit)
@@ -253,7 +253,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     void IActivationHost.Distrust(string reason) => _parts.Worker.Distrust(reason);
 
-    void ICommitHost.Write(ProgramCommit commit)
+    void IActivationHost.Write(ProgramCommit commit)
     {
         _rest.NoteAction();
         _parts
@@ -261,39 +261,39 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
             .PipeTo(_self, success: outcome => new Committed(outcome), failure: cause => new CommitFailed(cause));
     }
 
-    void IReleaseHost.Release(Func<CatalogState, CatalogState> change) =>
+    void IActivationHost.Release(Func<CatalogState, CatalogState> change) =>
         _parts
             .Storage.ReleaseAsync(change)
             .PipeTo(_self, success: state => new Released(state), failure: _ => new ReleaseFailed());
 
-    void IFetchHost.LookUp(RequestQueue.Lookup[] batch) =>
+    void IActivationHost.LookUp(RequestQueue.Lookup[] batch) =>
         _parts
             .Storage.FindResultsAsync([.. batch.Select(lookup => lookup.Key.ToString())])
             .PipeTo(_self, success: results => new LookedUp(batch, results));
 
-    void IFetchHost.ReadKeys() =>
+    void IActivationHost.ReadKeys() =>
         _parts
             .Storage.HashResultKeysAsync()
             .PipeTo(_self, success: hashes => new KeysRead(hashes), failure: _ => new KeysRead(null));
 
-    void IIntakeHost.CheckRow(ProgramRecord claim) =>
+    void IActivationHost.CheckRow(ProgramRecord claim) =>
         _parts
             .Storage.IsTakenAsync(claim)
             .PipeTo(_self, success: isTaken => new RowChecked(isTaken), failure: _ => new RowChecked(false));
 
-    void IInboxCheckHost.ReadNextEvent(long from) =>
+    void IActivationHost.ReadNextEvent(long from) =>
         _parts
             .Storage.FindNextEventAsync(from)
             .PipeTo(_self, success: next => new InboxRead(next), failure: _ => new InboxRead(null));
 
-    void IFetchHost.Transfer(LargeBody body) =>
+    void IActivationHost.Transfer(LargeBody body) =>
         LargeBodies
             .Of(Context.System)
             .FetchAsync<Request>(body)
             .PipeTo(_self, success: whole => new Transferred(whole?.Body));
 
     /// <remarks>After a failure the callers are remembered until the next check.</remarks>
-    void IRecorderHost.CheckCallers(IReadOnlyList<SilentCaller> silent) =>
+    void IActivationHost.CheckCallers(IReadOnlyList<SilentCaller> silent) =>
         _parts
             .Storage.FindFinishedAsync(silent)
             .PipeTo(
@@ -302,48 +302,48 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
                 failure: _ => new StepInput.ForgetCallers([])
             );
 
-    void IReplyHost.Tell(object address, object message) => ((IActorRef)address).Tell(message, _self);
+    void IActivationHost.Tell(object address, object message) => ((IActorRef)address).Tell(message, _self);
 
-    void ICommitHost.Perform(ProgramEffect effect)
+    void IActivationHost.Perform(ProgramEffect effect)
     {
         _rest.NoteAction();
         _parts.Effects.Perform(effect);
     }
 
-    void ICommitHost.DeliverNotices() => _parts.Effects.DeliverNotices();
+    void IActivationHost.DeliverNotices() => _parts.Effects.DeliverNotices();
 
-    void ICommitHost.DeliverEvents(bool hasEnded) => _parts.Effects.DeliverEvents(hasEnded);
+    void IActivationHost.DeliverEvents(bool hasEnded) => _parts.Effects.DeliverEvents(hasEnded);
 
-    void IIntakeHost.AskAgain(long message) => Calls?.AskAgain(message);
+    void IActivationHost.AskAgain(long message) => Calls?.AskAgain(message);
 
-    void IRecorderHost.Record(StepNotice notice) => _parts.Effects.Record(notice);
+    void IActivationHost.Record(StepNotice notice) => _parts.Effects.Record(notice);
 
-    void IRecorderHost.SpendFuel(long fuel) => _activation.Tenant.FuelRate?.Spend(fuel);
+    void IActivationHost.SpendFuel(long fuel) => _activation.Tenant.FuelRate?.Spend(fuel);
 
-    void IPassivationHost.StopCalls() => Calls?.Dispose();
+    void IActivationHost.StopCalls() => Calls?.Dispose();
 
-    void IMemoryHost.Reserve(long bytes, MemoryBudget.Activity activity, bool isBlocked) =>
+    void IActivationHost.Reserve(long bytes, MemoryBudget.Activity activity, bool isBlocked) =>
         _parts.Memory.Update(bytes + (Calls?.Bytes ?? 0), activity, isBlocked);
 
-    bool IMemoryHost.TryHold(long bytes) => _parts.Memory.TryHold(bytes);
+    bool IActivationHost.TryHold(long bytes) => _parts.Memory.TryHold(bytes);
 
-    long IMemoryHost.ClaimRoom(long bytes) => _parts.Memory.ClaimRoom(bytes);
+    long IActivationHost.ClaimRoom(long bytes) => _parts.Memory.ClaimRoom(bytes);
 
-    void IMemoryHost.ReleaseRoom() => _parts.Memory.ReleaseRoom();
+    void IActivationHost.ReleaseRoom() => _parts.Memory.ReleaseRoom();
 
-    void ILoaderHost.ExpediteAdmission() => _parts.Memory.Expedite();
+    void IActivationHost.ExpediteAdmission() => _parts.Memory.Expedite();
 
-    void IPassivationHost.DeclinePassivation() => _parts.Memory.Decline();
+    void IActivationHost.DeclinePassivation() => _parts.Memory.Decline();
 
-    void ILoaderHost.TakeTurn(int maxGroup) =>
+    void IActivationHost.TakeTurn(int maxGroup) =>
         _parts.Storage.TakeTurnAsync(maxGroup).PipeTo(_self, success: group => new TurnTaken(group));
 
-    void IProbationHost.EndProbation() => _parts.Storage.EndProbation();
+    void IActivationHost.EndProbation() => _parts.Storage.EndProbation();
 
-    void IActivationClock.StartTimer(ActivationTimer timer, TimeSpan delay) =>
+    void IActivationHost.StartTimer(ActivationTimer timer, TimeSpan delay) =>
         Timers.StartSingleTimer(timer, timer, delay);
 
-    void IActivationClock.SetAlarm(DateTimeOffset time) => _parts.Alarm.Set(time);
+    void IActivationHost.SetAlarm(DateTimeOffset time) => _parts.Alarm.Set(time);
 
     void IActivationHost.RecordUsage(DeploymentUsage used, bool onlyIfDeleted) =>
         _ = onlyIfDeleted ? _parts.Storage.RecordIfDeletedAsync(used) : _parts.Storage.RecordAsync(used);

@@ -8,7 +8,7 @@ namespace Iridium.Actors.Features.Events;
 /// An event that was acknowledged before a deadline is committed by then, so a read that begins later finds it. While
 /// it stays there, the read is repeated, because nothing tells the instance that an event has been discarded.
 /// </remarks>
-internal sealed class InboxCheck(CatalogRow row, StepInputs inputs, ActivationTimers timers, IInboxCheckHost host)
+internal sealed class InboxCheck(CatalogRow row, StepInputs inputs, ActivationTimers timers, IActivationHost host)
 {
     private const long MinPauseMilliseconds = 25,
         MaxPauseMilliseconds = 1000;

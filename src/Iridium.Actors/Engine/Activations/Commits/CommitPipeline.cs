@@ -17,7 +17,7 @@ internal sealed class CommitPipeline(
     OutputFeed output,
     MemoryUse memory,
     ActivationTimers timers,
-    ICommitHost host
+    IActivationHost host
 )
 {
     private readonly Func<ProgramEffect, bool> _needsOwnership = callers.NeedsOwnership;

@@ -4,7 +4,7 @@ using Iridium.Actors.Engine.Store;
 namespace Iridium.Actors.Engine.Activations;
 
 /// <summary>Gives up the row of a program whose activation ends without a last commit, and records why.</summary>
-internal sealed class RowRelease(Activation activation, ActivationSettings node, IReleaseHost host)
+internal sealed class RowRelease(Activation activation, ActivationSettings node, IActivationHost host)
 {
     private ActivationFailure? _failure;
 

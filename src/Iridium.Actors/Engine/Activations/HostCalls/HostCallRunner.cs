@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Iridium.Actors.Engine.Diagnostics;
 using Iridium.Actors.Engine.Routing;
-using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Tenants;
 using Iridium.Palladium.Exchange;
 
@@ -165,7 +164,7 @@ internal sealed class HostCallRunner(
 
     public void Park() => _latestBeforeParking = _latestMessage;
 
-    /// <inheritdoc cref="IIntakeHost.AskAgain"/>
+    /// <inheritdoc cref="IActivationHost.AskAgain"/>
     public void AskAgain(long number)
     {
         if (_messages.TryGetValue(number, out PendingRequest? request))

@@ -5,7 +5,7 @@ namespace Iridium.Actors.Engine.Activations;
 /// retry or a move takes the row, and its node can fail before it has told this one. No commit would reveal that to
 /// a program that only answers queries, or says that a call is still pending.
 /// </summary>
-internal sealed class OwnershipCheck(Activation activation, CatalogRow row, CommitGate gate, IIntakeHost host)
+internal sealed class OwnershipCheck(Activation activation, CatalogRow row, CommitGate gate, IActivationHost host)
 {
     /// <summary>How long a commit shows that the row is still this activation's.</summary>
     private const int OwnershipMilliseconds = 2000;

@@ -7,7 +7,7 @@ namespace Iridium.Actors.Engine.Activations;
 /// Those who have addressed one activation. Each of their requests gets a response, or they learn that the activation
 /// has ended, and repeat it.
 /// </summary>
-internal sealed class ReplyRouter(Activation activation, IReplyHost host)
+internal sealed class ReplyRouter(Activation activation, IActivationHost host)
 {
     private readonly HashSet<object> _addresses = [];
     private readonly Requesters _requesters = new();

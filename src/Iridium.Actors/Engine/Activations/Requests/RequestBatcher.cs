@@ -16,7 +16,7 @@ internal sealed class RequestBatcher(
     OwnershipCheck ownership,
     OutputFeed output,
     ActivationSettings node,
-    IFetchHost host
+    IActivationHost host
 )
 {
     /// <summary>A worker handles a step's requests without a pause, and its other programs wait meanwhile.</summary>

@@ -14,7 +14,7 @@ internal sealed class RequestIntake(
     ReplyRouter callers,
     OwnershipCheck ownership,
     ActivationSettings node,
-    IIntakeHost host
+    IActivationHost host
 )
 {
     /// <param name="isStarting">Whether the program has yet to be loaded.</param>

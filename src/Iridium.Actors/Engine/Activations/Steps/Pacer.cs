@@ -1,7 +1,7 @@
 namespace Iridium.Actors.Engine.Activations;
 
 /// <summary>Decides how much a program may compute in its next step.</summary>
-internal sealed class Pacer(Activation activation, CommitGate gate, ILimitHost host)
+internal sealed class Pacer(Activation activation, CommitGate gate, IActivationHost host)
 {
     /// <summary>
     /// The characters that may wait for a commit, where neither the rate limit nor a subscriber can slow the program.

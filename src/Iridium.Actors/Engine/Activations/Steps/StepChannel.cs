@@ -10,7 +10,7 @@ internal sealed class StepChannel(
     CatalogRow row,
     StepInputs inputs,
     CommitGate gate,
-    IStepHost host
+    IActivationHost host
 )
 {
     private Step? _step;
@@ -68,7 +68,7 @@ internal sealed class StepChannel(
             NextEvent = inputs.TakeNextEvent(),
         };
 
-    /// <inheritdoc cref="IStepHost.Send"/>
+    /// <inheritdoc cref="IActivationHost.Send"/>
     public void Send(Step step, bool needsPermit = false)
     {
         Invariant.Require(_step is null && !IsClosed, "An open activation has at most one step in flight.");

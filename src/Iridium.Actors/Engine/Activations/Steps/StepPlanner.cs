@@ -14,7 +14,7 @@ internal sealed class StepPlanner(
     CommitGate gate,
     OutputFeed output,
     ActivationTimers timers,
-    ILimitHost host
+    IActivationHost host
 )
 {
     /// <summary>

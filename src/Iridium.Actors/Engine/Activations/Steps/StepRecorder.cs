@@ -6,7 +6,7 @@ internal sealed class StepRecorder(
     CatalogRow row,
     StepChannel steps,
     StepInputs inputs,
-    IRecorderHost host
+    IActivationHost host
 )
 {
     /// <summary>After this time, no copy of a caller's request is still on its way.</summary>

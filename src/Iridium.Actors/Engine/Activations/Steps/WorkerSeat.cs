@@ -39,7 +39,7 @@ internal sealed class WorkerSeat(Activation activation, WorkerPool pool, Request
     /// <summary>Whether the tenant's isolation or memory limit has changed since the activation began.</summary>
     public bool IsInWrongWorker => _worker is not null && _worker.Key != activation.Tenant.ProgramsWorker;
 
-    /// <inheritdoc cref="ILoaderHost.TakeSeat"/>
+    /// <inheritdoc cref="IActivationHost.TakeSeat"/>
     public bool Take()
     {
         _worker ??= pool.Acquire(activation.Tenant.ProgramsWorker, this);
