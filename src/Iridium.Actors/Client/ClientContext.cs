@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
-using Iridium.Actors.Engine.Activations;
 using Iridium.Actors.Engine.Diagnostics;
 using Iridium.Actors.Engine.Membership;
 using Iridium.Actors.Engine.Node;

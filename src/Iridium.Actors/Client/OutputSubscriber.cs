@@ -71,7 +71,7 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
             while (last is not { IsFinal: true })
             {
                 IResponse response = await node
-                    .Transmitter.SendAsync(id, cursor, Timeout.InfiniteTimeSpan, cancellationToken)
+                    .Transmitter.SendAsync(new PendingRequest(id, cursor), Timeout.InfiniteTimeSpan, cancellationToken)
                     .ConfigureAwait(false);
                 if (response is not Updates updates || updates.StoredAs != (last ?? updates).StoredAs)
                 {

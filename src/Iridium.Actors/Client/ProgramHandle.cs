@@ -7,9 +7,7 @@ using Iridium.Actors.Engine.Node;
 using Iridium.Actors.Engine.Protocol;
 using Iridium.Actors.Engine.Routing;
 using Iridium.Actors.Engine.Store;
-using Iridium.Actors.Engine.Tenants;
 using Iridium.Actors.Features.Debugger;
-using Iridium.Actors.Features.Events;
 using Iridium.Actors.Features.Links;
 using Iridium.Actors.Features.Restores;
 using Iridium.Actors.Features.Retries;
@@ -17,8 +15,6 @@ using Iridium.Client.Http;
 using Iridium.Palladium;
 using Iridium.Palladium.Library.Modules.Files;
 using Iridium.Palladium.Queries;
-using Iridium.Runtime.Retries;
-using Iridium.Runtime.Runs;
 
 namespace Iridium.Actors.Client;
 
@@ -49,31 +45,14 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         IReadOnlyList<object?> arguments,
         CallOptions? options = null,
         CancellationToken cancellationToken = default
-    ) =>
-        InvokeAsync(
-            function,
-            arguments,
-            options,
-            CallMode.Call,
-            static (client, request, response, token) =>
-                client.ReadResultAsync<T>(request.Program.Tenant, response, token),
-            cancellationToken
-        );
+    ) => InvokeAsync<T>(function, arguments, options, CallMode.Call, cancellationToken);
 
     public Task<CallId> SendAsync(
         string function,
         IReadOnlyList<object?> arguments,
         CallOptions? options = null,
         CancellationToken cancellationToken = default
-    ) =>
-        InvokeAsync(
-            function,
-            arguments,
-            options,
-            CallMode.Send,
-            static (_, request, _, _) => ValueTask.FromResult(request.CallId),
-            cancellationToken
-        );
+    ) => InvokeAsync<CallId>(function, arguments, options, CallMode.Send, cancellationToken);
 
     public async Task<T> QueryAsync<T>(string expression, CancellationToken cancellationToken = default)
     {
@@ -427,12 +406,12 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
                 .ConfigureAwait(false);
     }
 
+    /// <returns>The result of a call, or the <see cref="CallId"/> of a send.</returns>
     private async Task<T> InvokeAsync<T>(
         string function,
         IReadOnlyList<object?> arguments,
         CallOptions? options,
         CallMode mode,
-        Func<ClientContext, PendingRequest, IResponse, CancellationToken, ValueTask<T>> result,
         CancellationToken cancellationToken
     )
     {
@@ -448,9 +427,9 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             var request = new PendingRequest(id, invoke) { Creation = Link is null ? Creation.FromDeployment : null };
             IResponse response = await DeliverAsync(request, invoke.Arguments.Length, options, cancellationToken)
                 .ConfigureAwait(false);
-            if (response is Failed)
-                return await context.ReadResultAsync<T>(id.Tenant, response, cancellationToken).ConfigureAwait(false);
-            return await result(context, request, response, cancellationToken).ConfigureAwait(false);
+            return mode == CallMode.Send && response is not Failed
+                ? (T)(object)request.CallId
+                : await context.ReadResultAsync<T>(id.Tenant, response, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure)
         {
@@ -581,12 +560,9 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         };
     }
 
-    private async Task<ProgramRecord> FindAsync(CancellationToken cancellationToken)
-    {
-        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        return await store.FindWithPackedAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false)
-            ?? throw NotFound();
-    }
+    private async Task<ProgramRecord> FindAsync(CancellationToken cancellationToken) =>
+        await context.UseStoreAsync(store => store.FindWithPackedAsync(id), cancellationToken).ConfigureAwait(false)
+        ?? throw NotFound();
 
     private Task<ProgramRecord> FindNamedAsync(string ability, CancellationToken cancellationToken) =>
         id.Node is null

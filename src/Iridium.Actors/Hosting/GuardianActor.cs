@@ -70,7 +70,8 @@ internal sealed class GuardianActor : ReceiveActor
         node.Transmitter.Start(Context, routes, node.Membership);
         routes.LocalNode = Context.ActorOf(NodeProps(node), Routes.NodeActorName);
         node.Session.Start(Context, _parts.GetRequiredService<IClusterNetwork>(), routes.LocalNode, node.Clock);
-        routes.LocalRateLimits = StartWithBackoff(RateLimitProps(node), "rate-limits");
+        var rateLimits = ActivatorUtilities.CreateInstance<RateLimitActor.Parts>(_parts);
+        routes.LocalRateLimits = StartWithBackoff(Props.Create(() => new RateLimitActor(rateLimits)), "rate-limits");
         if (node.Membership.HasClustering)
             StartWithBackoff(Props.Create(() => new LargeBodyActor()), LargeBodies.ActorName);
         if (node.Session.IsConfigured)
@@ -79,7 +80,8 @@ internal sealed class GuardianActor : ReceiveActor
             routes.Relay = StartWithBackoff(Props.Create(() => new RelayActor(relay)), "relay");
             var inbox = ActivatorUtilities.CreateInstance<InboxActor.Parts>(_parts);
             node.Inbox.Actor = StartWithBackoff(Props.Create(() => new InboxActor(inbox)), "inbox");
-            StartWithBackoff(SchedulerProps(node), "scheduler");
+            var scheduler = ActivatorUtilities.CreateInstance<SchedulerActor.Parts>(_parts);
+            StartWithBackoff(Props.Create(() => new SchedulerActor(scheduler)), "scheduler");
             routes.LocalJobs = StartWithBackoff(JobProps(node, _clients), "jobs");
         }
         _clients.Node.Set(node);
@@ -175,34 +177,12 @@ internal sealed class GuardianActor : ReceiveActor
         }
     }
 
-    private static Props SchedulerProps(NodeServices node)
-    {
-        var parts = new SchedulerActor.Parts(
-            node.Session,
-            node.Membership,
-            node.Transmitter,
-            node.Routes,
-            node.Tenants,
-            node.Requests,
-            node.Inbox,
-            node.Schedules,
-            node.Clock,
-            node.Options,
-            node.Logger
-        );
-        return Props.Create(() => new SchedulerActor(parts));
-    }
-
-    private static Props RateLimitProps(NodeServices node) =>
-        Props.Create(() => new RateLimitActor(node.Permits, node.Membership, node.Session, node.Inbox, node.Clock));
-
     private static Props JobProps(NodeServices node, ClientContext clients)
     {
         Func<JobQueue.Step, Task<int?>> runStep = new JobSteps(clients, node).RunAsync;
         Func<Task>? startRollouts =
             clients.Recipes.Versions.Count > 0 ? new RecipeRollouts(clients, node).StartDueAsync : null;
-        return Props.Create(() =>
-            new JobActor(runStep, startRollouts, node.Session, node.Membership, node.Environment)
-        );
+        var parts = new JobActor.Parts(runStep, startRollouts, node.Session, node.Membership, node.Environment);
+        return Props.Create(() => new JobActor(parts));
     }
 }

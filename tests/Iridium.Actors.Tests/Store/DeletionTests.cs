@@ -64,14 +64,14 @@ public sealed class DeletionTests : StoreTest
             await CreateAsync("cart/2", of: successor),
         ];
         await WatchAsync("new", programs[0].Id, "cart/2");
-        Assert.Empty(await Store.Notices.ListWatchesAsync(programs[0].Id, 10));
+        Assert.Empty(await Store.Notices.ListWatchesAsync(programs[0].Id));
         JobDescription ended = (await FinishAsync(job))!;
 
         Assert.Equal((JobStatus.Completed, 300, 300), (ended.Status, ended.Succeeded, ended.Total));
         Assert.Equal(programs, await Store.Catalog.ListAsync(Tenant, new ProgramQuery(), 10));
         Assert.Equal(Bytes(20, 2), await Store.Blobs.GetAsync(Tenant, successor.Image));
         await AssertUsageAsync(2);
-        Assert.Single(await Store.Notices.ListWatchesAsync(programs[1].Id, 10));
+        Assert.Single(await Store.Notices.ListWatchesAsync(programs[1].Id));
         Assert.Empty(await DueNoticesAsync());
         Assert.Equal(
             (2, 1, 1),

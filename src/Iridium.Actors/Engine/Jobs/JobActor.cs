@@ -12,27 +12,12 @@ internal sealed class JobActor : ReceiveActor, IWithTimers, IJobHost
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(500);
 
-    private readonly Func<JobQueue.Step, Task<int?>> _runStep;
-    private readonly Func<Task>? _startRollouts;
-    private readonly StoreSession _session;
-    private readonly ClusterMembership _membership;
-    private readonly NodeEnvironment _environment;
+    private readonly Parts _parts;
     private readonly JobMachine _machine;
 
-    /// <param name="startRollouts">Null if the application has no recipes. It reports its own failures.</param>
-    public JobActor(
-        Func<JobQueue.Step, Task<int?>> runStep,
-        Func<Task>? startRollouts,
-        StoreSession session,
-        ClusterMembership membership,
-        NodeEnvironment environment
-    )
+    public JobActor(Parts parts)
     {
-        _runStep = runStep;
-        _startRollouts = startRollouts;
-        _session = session;
-        _membership = membership;
-        _environment = environment;
+        _parts = parts;
         _machine = new JobMachine(this);
         Receive<Tick>(_ => _machine.OnTick());
         Receive<ReadJobs>(_ => _machine.Refresh());
@@ -42,6 +27,15 @@ internal sealed class JobActor : ReceiveActor, IWithTimers, IJobHost
         Receive<StepEnded>(ended => _machine.OnStepEnded(ended.Job, ended.Programs));
         Receive<StepFailed>(failed => _machine.OnStepFailed(failed.Job));
     }
+
+    /// <param name="StartRollouts">Null if the application has no recipes. It reports its own failures.</param>
+    public sealed record Parts(
+        Func<JobQueue.Step, Task<int?>> RunStep,
+        Func<Task>? StartRollouts,
+        StoreSession Session,
+        ClusterMembership Membership,
+        NodeEnvironment Environment
+    );
 
     /// <summary>A job may have been started.</summary>
     public sealed record ReadJobs;
@@ -60,25 +54,26 @@ internal sealed class JobActor : ReceiveActor, IWithTimers, IJobHost
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    TimeSpan IJobHost.Now => _environment.Elapsed;
+    TimeSpan IJobHost.Now => _parts.Environment.Elapsed;
 
-    ClusterView IJobHost.View => _membership.View;
+    ClusterView IJobHost.View => _parts.Membership.View;
 
-    StoreStatus IJobHost.Store => _session.Status;
+    StoreStatus IJobHost.Store => _parts.Session.Status;
 
-    bool IJobHost.HasRecipes => _startRollouts is not null;
+    bool IJobHost.HasRecipes => _parts.StartRollouts is not null;
 
     protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TickInterval);
 
     void IJobHost.ReadJobs() =>
-        _session
-            .ReadAsync(store => store.Jobs.ListRunningAsync(), CancellationToken.None)
+        _parts
+            .Session.ReadAsync(store => store.Jobs.ListRunningAsync(), CancellationToken.None)
             .PipeTo(Self, success: jobs => new JobsRead(jobs), failure: _ => new JobsRead(null));
 
-    void IJobHost.StartRollouts() => _startRollouts!().PipeTo(Self, success: () => new RolloutsStarted());
+    void IJobHost.StartRollouts() => _parts.StartRollouts!().PipeTo(Self, success: () => new RolloutsStarted());
 
     void IJobHost.RunStep(JobQueue.Step step) =>
-        _runStep(step)
+        _parts
+            .RunStep(step)
             .PipeTo(Self, success: count => new StepEnded(step.Job, count), failure: _ => new StepFailed(step.Job));
 
     void IJobHost.ScheduleSteps(TimeSpan delay) => Timers.StartSingleTimer(nameof(StartSteps), new StartSteps(), delay);

@@ -31,9 +31,8 @@ internal sealed class Transmitter(long node, int actors, NodeEnvironment environ
     /// <summary>Starts the actors as children of the guardian. Nothing may be submitted before.</summary>
     public void Start(IActorRefFactory guardian, Routes routes, ClusterMembership membership)
     {
-        NodeEnvironment outside = environment;
-        LatestDeletion deletion = LatestDeletion;
-        Props props = Props.Create(() => new TransmitterActor(routes, membership, deletion, outside));
+        var parts = new TransmitterActor.Parts(routes, membership, LatestDeletion, environment);
+        Props props = Props.Create(() => new TransmitterActor(parts));
         for (int index = 0; index < _partitions.Length; index++)
             _partitions[index] = new Partition(guardian.ActorOf(props, $"transmitter-{index}"));
     }
@@ -101,22 +100,14 @@ internal sealed class Transmitter(long node, int actors, NodeEnvironment environ
         }
     }
 
-    /// <inheritdoc cref="SendAsync(PendingRequest, TimeSpan, CancellationToken)"/>
-    public Task<IResponse> SendAsync(
-        ProgramId program,
-        IRequest body,
-        TimeSpan timeout,
-        CancellationToken cancellationToken
-    ) => SendAsync(new PendingRequest(program, body), timeout, cancellationToken);
-
-    /// <inheritdoc cref="SendAsync(PendingRequest, TimeSpan, CancellationToken)"/>
+    /// <inheritdoc cref="SendAsync"/>
     public Task<IResponse> SendToNodeAsync(
         string alias,
         string tenant,
         INodeRequest body,
         TimeSpan timeout,
         CancellationToken cancellationToken
-    ) => SendAsync(new ProgramId(tenant, "", alias), body, timeout, cancellationToken);
+    ) => SendAsync(new PendingRequest(new ProgramId(tenant, "", alias), body), timeout, cancellationToken);
 
     /// <summary>Sends a request whose timeout is no error.</summary>
     /// <returns>Null if there was no final response in time.</returns>

@@ -11,26 +11,15 @@ namespace Iridium.Actors.Engine.Routing;
 /// </summary>
 internal sealed class TransmitterActor : ReceiveActor, IWithTimers, ITransmitterHost
 {
-    private readonly Routes _routes;
-    private readonly ClusterMembership _membership;
-    private readonly LatestDeletion _deletion;
-    private readonly NodeEnvironment _environment;
+    private readonly Parts _parts;
     private readonly TransmitterMachine _machine;
     private RestWatch _rest;
     private long _probedProgress;
 
-    public TransmitterActor(
-        Routes routes,
-        ClusterMembership membership,
-        LatestDeletion deletion,
-        NodeEnvironment environment
-    )
+    public TransmitterActor(Parts parts)
     {
-        _routes = routes;
-        _membership = membership;
-        _deletion = deletion;
-        _environment = environment;
-        _machine = new TransmitterMachine(this, firstCorrelation: environment.Random.NextInt64(1L << 40));
+        _parts = parts;
+        _machine = new TransmitterMachine(this, firstCorrelation: parts.Environment.Random.NextInt64(1L << 40));
         Receive<PendingRequest>(_machine.OnSubmit);
         Receive<Reply>(reply => _machine.OnReply(reply, Sender));
         Receive<Deactivated>(deactivated => _machine.OnDeactivated(deactivated.Program));
@@ -42,6 +31,13 @@ internal sealed class TransmitterActor : ReceiveActor, IWithTimers, ITransmitter
         Receive<RestProbe>(OnProbe);
     }
 
+    public sealed record Parts(
+        Routes Routes,
+        ClusterMembership Membership,
+        LatestDeletion Deletion,
+        NodeEnvironment Environment
+    );
+
     public sealed record Detach(PendingRequest Request);
 
     public sealed record Withdraw(PendingRequest Request);
@@ -52,9 +48,9 @@ internal sealed class TransmitterActor : ReceiveActor, IWithTimers, ITransmitter
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    long ITransmitterHost.Milliseconds => _environment.Milliseconds;
+    long ITransmitterHost.Milliseconds => _parts.Environment.Milliseconds;
 
-    ClusterView ITransmitterHost.View => _membership.View;
+    ClusterView ITransmitterHost.View => _parts.Membership.View;
 
     protected override void PreStart() => Context.System.EventStream.Subscribe<ClusterView>(Self);
 
@@ -86,9 +82,9 @@ internal sealed class TransmitterActor : ReceiveActor, IWithTimers, ITransmitter
 
     void ITransmitterHost.SendToActivation(object activation, Request request) => ((IActorRef)activation).Tell(request);
 
-    void ITransmitterHost.SendToNode(Peer node, Request request) => _routes.Send(node, request, Self);
+    void ITransmitterHost.SendToNode(Peer node, Request request) => _parts.Routes.Send(node, request, Self);
 
-    void ITransmitterHost.NoteDeletion(long number) => _deletion.Raise(number);
+    void ITransmitterHost.NoteDeletion(long number) => _parts.Deletion.Raise(number);
 
     void ITransmitterHost.Answer(Reply reply) => Self.Tell(reply);
 

@@ -1,4 +1,3 @@
-using Iridium.Actors.Engine.Diagnostics;
 using Iridium.Actors.Engine.Store.Sql;
 
 namespace Iridium.Actors.Engine.Store;

@@ -196,12 +196,7 @@ internal sealed class ProgramStore(SqlDatabase database, StoreOptions options, I
         while (true)
         {
             SqlText stored = $"SELECT link_key FROM iridium_store WHERE link_key IS NOT NULL";
-            if (
-                await database
-                    .FindAsync(NodeTask.Settings, stored, row => row.Bytes("link_key"))
-                    .ConfigureAwait(false) is
-                { } key
-            )
+            if (await database.FindAsync<byte[]>(NodeTask.Settings, stored).ConfigureAwait(false) is { } key)
                 return key;
             byte[] made = database.Environment.NewSecret(32);
             await database

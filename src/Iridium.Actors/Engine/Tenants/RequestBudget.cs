@@ -27,8 +27,6 @@ internal sealed class RequestBudget(NodeEnvironment environment)
 
     public RequestPermits Permits { get; } = new(environment.Time, environment.Cores);
 
-    public TimeProvider Time => environment.Time;
-
     /// <inheritdoc cref="NodeEnvironment.MeasuresCpu"/>
     public bool MeasuresCpu => environment.MeasuresCpu;
 

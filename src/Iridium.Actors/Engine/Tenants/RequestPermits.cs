@@ -212,22 +212,15 @@ internal sealed class RequestPermits(TimeProvider time, int cores)
         }
     }
 
-    public sealed class Permit
+    /// <param name="meter">Null for a request that costs about as much as a call, such as a rejection.</param>
+    public sealed class Permit(Party party, RequestMeter? meter)
     {
-        /// <param name="meter">Null for a request that costs about as much as a call, such as a rejection.</param>
-        public Permit(Party party, RequestMeter? meter)
-        {
-            Party = party;
-            Meter = meter;
-            Node = new LinkedListNode<Permit>(this);
-        }
+        internal Party Party => party;
 
-        internal Party Party { get; }
+        internal RequestMeter? Meter => meter;
 
-        internal RequestMeter? Meter { get; }
-
-        /// <summary>Its place among the held permits.</summary>
-        internal LinkedListNode<Permit> Node { get; }
+        /// <summary>Its place among the held permits. Use it only under their lock.</summary>
+        internal LinkedListNode<Permit> Node => field ??= new(this);
 
         internal TaskCompletionSource? Waiter { get; set; }
 

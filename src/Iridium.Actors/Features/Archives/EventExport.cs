@@ -69,11 +69,7 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? p
     }
 
     /// <returns>Null if the event has been removed meanwhile.</returns>
-    public Task<byte[]?> FindDataAsync(long number) =>
-        database.FindAsync<byte[]>(
-            tenant,
-            $"SELECT data FROM iridium_event WHERE tenant = {Owner} AND number = {number}"
-        );
+    public Task<byte[]?> FindDataAsync(long number) => new EventQueries(database).ReadAsync(tenant, number);
 
     /// <summary>An archive does not have the redelivery of a timer or a send, so that needs a repair again.</summary>
     private static ProgramRun FailIfQueued(ProgramRun run) =>

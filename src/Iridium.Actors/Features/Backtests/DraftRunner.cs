@@ -38,15 +38,8 @@ internal sealed class DraftRunner(
     public async Task<EventTrial> TryEventAsync(string wanted, JsonElement? data, DeployOptions? options = null)
     {
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        var deployer = new Deployer(
-            tenant,
-            name,
-            options ?? new DeployOptions(),
-            context,
-            node,
-            store,
-            cancellationToken
-        );
+        var handle = new DeploymentHandle(tenant, name, context);
+        Deployer deployer = await handle.OpenAsync(options, cancellationToken).ConfigureAwait(false);
         Candidate candidate = await deployer.CompileAsync(source).ConfigureAwait(false);
         if (candidate.Template is not { ProgramKind: ProgramKind.Service, ParsedHandlers: [_, ..] handlers })
             throw new ArgumentException("The draft has no handler. Add @on or @hook, or call its functions in a test.");

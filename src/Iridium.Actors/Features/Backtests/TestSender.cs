@@ -23,8 +23,8 @@ internal sealed class TestSender(string tenant, string name, ClientContext conte
 
     public async Task<string> SendCopyAsync(long number)
     {
-        byte[] whole = await context
-            .UseStoreAsync(store => new EventQueries(store.Database).ReadAsync(tenant, number), cancellationToken)
+        byte[] whole = await new IridiumEvents(tenant, context)
+            .ReadAsync(number, cancellationToken)
             .ConfigureAwait(false)
             ?? throw new ArgumentException("That event is no longer kept. Choose another.");
         return await SendAsync(_ => StoredEvent.Parser.ParseFrom(whole)).ConfigureAwait(false);

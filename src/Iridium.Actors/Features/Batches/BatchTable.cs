@@ -74,18 +74,12 @@ internal sealed class BatchTable(SqlDatabase database)
         database.FindAsync<byte[]>(job.Description.Tenant, $"SELECT definition FROM iridium_job WHERE id = {job.Id}");
 
     public Task<IReadOnlyList<SelectedProgram>> ListSelectedAsync(JobRecord job) =>
-        database.QueryAsync(
+        database.QueryAsync<SelectedProgram>(
             job.Description.Tenant,
             $"""
             SELECT name, instance, attempts, selected_at FROM iridium_outcome {Db.Index("iridium_outcome_status")}
             WHERE tenant = {job.TenantId} AND job = {job.Id} AND status = 'selected' ORDER BY name
-            """,
-            row => new SelectedProgram(
-                row.Text("name"),
-                row.Long("instance"),
-                row.Long("attempts"),
-                row.Time("selected_at")
-            )
+            """
         );
 
     /// <summary>Reads one page of outcomes, ordered by name.</summary>

@@ -101,24 +101,14 @@ internal sealed class Deployer(
             throw new DeploymentRejectedException(
                 $"'{name}' has only one version, so there is nothing to roll back to."
             );
-        Template template = await node.Catalog.GetTemplateAsync(tenant, earlier.Template.Hex).ConfigureAwait(false);
-        var image = new ProgramImage(
-            template.File,
-            await store.Blobs.GetAsync(tenant, earlier.Image).ConfigureAwait(false)
-        );
-        return await PrepareAsync(image, template, current, template.Warnings, earlier.Version).ConfigureAwait(false);
+        return await PrepareStoredAsync(earlier, current, rolledBackTo: earlier.Version).ConfigureAwait(false);
     }
 
     /// <summary>Prepares the code of the latest version again, for other settings.</summary>
     public async Task<Candidate> PrepareSettingsAsync()
     {
         DeploymentRecord latest = await ReadAsync().ConfigureAwait(false);
-        Template template = await node.Catalog.GetTemplateAsync(tenant, latest.Template.Hex).ConfigureAwait(false);
-        var image = new ProgramImage(
-            template.File,
-            await store.Blobs.GetAsync(tenant, latest.Image).ConfigureAwait(false)
-        );
-        return await PrepareAsync(image, template, latest, template.Warnings, rolledBackTo: 0).ConfigureAwait(false);
+        return await PrepareStoredAsync(latest, latest, rolledBackTo: 0).ConfigureAwait(false);
     }
 
     public async Task<DeploymentPlan> PlanAsync(Candidate candidate)
@@ -306,6 +296,18 @@ internal sealed class Deployer(
     {
         TenantTools tools = await node.ToolsOfAsync(tenant, name).ConfigureAwait(false);
         return (await tools.AskAsync<Examined>(new Examine(image), cancellationToken).ConfigureAwait(false)).Summary;
+    }
+
+    private async Task<Candidate> PrepareStoredAsync(
+        DeploymentRecord stored,
+        DeploymentRecord current,
+        int rolledBackTo
+    )
+    {
+        Template template = await node.Catalog.GetTemplateAsync(tenant, stored.Template.Hex).ConfigureAwait(false);
+        byte[] code = await store.Blobs.GetAsync(tenant, stored.Image).ConfigureAwait(false);
+        var image = new ProgramImage(template.File, code);
+        return await PrepareAsync(image, template, current, template.Warnings, rolledBackTo).ConfigureAwait(false);
     }
 
     /// <param name="model">A template whose options the version takes; null for those of the current version.</param>
@@ -545,7 +547,7 @@ internal sealed class Deployer(
         TimeSpan timeout = context.Options.Node.ListTimeout;
         IEnumerable<Task> upgrades = active
             .Where(program => program.State.HeldVersion == 0)
-            .Select(program => node.Transmitter.SendAsync(program.Id, new Upgrade(), timeout, cancellationToken));
+            .Select(program => node.Transmitter.SendAsync(new(program.Id, new Upgrade()), timeout, cancellationToken));
         await Task.WhenAll(upgrades).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return await ListAsync(query, 1).ConfigureAwait(false) is [var found] ? found : null;
 

@@ -265,8 +265,8 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         CancellationToken cancellationToken = default
     )
     {
-        (Deployer deployer, Candidate candidate) = await PrepareSettingsAsync(values, options, cancellationToken)
-            .ConfigureAwait(false);
+        Deployer deployer = await OpenAsync(WithSettings(options, values), cancellationToken).ConfigureAwait(false);
+        Candidate candidate = await deployer.PrepareSettingsAsync().ConfigureAwait(false);
         return await deployer.DeployAsync(candidate).ConfigureAwait(false);
     }
 
@@ -277,8 +277,8 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         CancellationToken cancellationToken = default
     )
     {
-        (Deployer deployer, Candidate candidate) = await PrepareSettingsAsync(values, options, cancellationToken)
-            .ConfigureAwait(false);
+        Deployer deployer = await OpenAsync(WithSettings(options, values), cancellationToken).ConfigureAwait(false);
+        Candidate candidate = await deployer.PrepareSettingsAsync().ConfigureAwait(false);
         return await deployer.PlanAsync(candidate).ConfigureAwait(false);
     }
 
@@ -341,17 +341,11 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
 
     public override string ToString() => name;
 
-    private async Task<(Deployer, Candidate)> PrepareSettingsAsync(
-        IReadOnlyDictionary<string, object?> values,
-        DeployOptions? options,
-        CancellationToken cancellationToken
-    )
-    {
-        ArgumentNullException.ThrowIfNull(values);
-        options = (options ?? new DeployOptions()) with { Settings = values };
-        Deployer deployer = await OpenAsync(options, cancellationToken).ConfigureAwait(false);
-        return (deployer, await deployer.PrepareSettingsAsync().ConfigureAwait(false));
-    }
+    private static DeployOptions WithSettings(DeployOptions? options, IReadOnlyDictionary<string, object?> values) =>
+        (options ?? new DeployOptions()) with
+        {
+            Settings = values ?? throw new ArgumentNullException(nameof(values)),
+        };
 
     private async Task<Redeliverer> GetRedelivererAsync(CancellationToken cancellationToken)
     {

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Iridium.Actors.Engine.Diagnostics;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Tenants;
 

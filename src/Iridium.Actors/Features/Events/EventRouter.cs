@@ -4,7 +4,6 @@ using Iridium.Actors.Features.Pauses;
 using Iridium.Actors.Features.Runs;
 using Iridium.Actors.Features.Schedules;
 using Iridium.Palladium.Code;
-using Iridium.Runtime.Runs;
 
 namespace Iridium.Actors.Features.Events;
 

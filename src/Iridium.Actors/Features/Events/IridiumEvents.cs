@@ -18,14 +18,8 @@ namespace Iridium.Actors.Features.Events;
 internal sealed class IridiumEvents(string tenant, ClientContext context)
 {
     /// <inheritdoc cref="EventLog.FindReachAsync"/>
-    public async Task<DateTimeOffset> FindReachAsync(CancellationToken cancellationToken)
-    {
-        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        return await store
-            .Events.FindReachAsync(tenant, node.Clock.Now)
-            .WaitAsync(cancellationToken)
-            .ConfigureAwait(false);
-    }
+    public Task<DateTimeOffset> FindReachAsync(CancellationToken cancellationToken) =>
+        context.UseStoreAsync(store => store.Events.FindReachAsync(tenant, context.Now), cancellationToken);
 
     /// <inheritdoc cref="IEventBatchPublisher.PublishAllAsync"/>
     public async Task PublishAllAsync(
@@ -155,7 +149,7 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
         {
             if (query.OmitsData)
                 yield return row.Event;
-            else if ((row.Whole ?? await ReadLargeAsync(row.Number).ConfigureAwait(false)) is { } whole)
+            else if ((row.Whole ?? await ReadAsync(row.Number, cancellationToken).ConfigureAwait(false)) is { } whole)
                 yield return row.Event with
                 {
                     Data = await DataOfAsync(whole, cancellationToken).ConfigureAwait(false),
@@ -167,20 +161,12 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
             EventQuery rest = query with { After = last?.Event.Number ?? query.After };
             return new EventQueries(store.Database).ListAsync(tenant, rest, ClientContext.Page);
         }
-
-        Task<byte[]?> ReadLargeAsync(long number) =>
-            context.UseStoreAsync(
-                store => new EventQueries(store.Database).ReadAsync(tenant, number),
-                cancellationToken
-            );
     }
 
     /// <summary>Returns the data of the event with a number; null if it has been removed, or is not JSON.</summary>
     public async Task<JsonElement?> ReadDataAsync(long number, CancellationToken cancellationToken)
     {
-        byte[]? whole = await context
-            .UseStoreAsync(store => new EventQueries(store.Database).ReadAsync(tenant, number), cancellationToken)
-            .ConfigureAwait(false);
+        byte[]? whole = await ReadAsync(number, cancellationToken).ConfigureAwait(false);
         return whole is null ? null : await DataOfAsync(whole, cancellationToken).ConfigureAwait(false);
     }
 
@@ -239,6 +225,9 @@ internal sealed class IridiumEvents(string tenant, ClientContext context)
             )
             .ConfigureAwait(false);
     }
+
+    public Task<byte[]?> ReadAsync(long number, CancellationToken cancellationToken) =>
+        context.UseStoreAsync(store => new EventQueries(store.Database).ReadAsync(tenant, number), cancellationToken);
 
     private async ValueTask<JsonElement?> DataOfAsync(byte[] whole, CancellationToken cancellationToken)
     {

@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Features.Events;
 using Iridium.Actors.Features.Failures;

@@ -1,7 +1,6 @@
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Archives;
-using Iridium.Actors.Features.Events;
 using Iridium.Actors.Features.Runs;
 
 namespace Iridium.Actors.Features.Pauses;

@@ -20,11 +20,7 @@ internal sealed class RateLimitActor : ReceiveActor, IWithTimers, IRateLimitHost
     /// <summary>Trades how promptly the issuer does its periodic work against messages while idle.</summary>
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
 
-    private readonly NodePermits _permits;
-    private readonly ClusterMembership _membership;
-    private readonly StoreSession _session;
-    private readonly InboxDelivery _inbox;
-    private readonly ClusterClock _clock;
+    private readonly Parts _parts;
     private readonly ClockAlarm _alarm;
     private readonly long _origin;
     private RateLimitMachine? _machine;
@@ -34,21 +30,11 @@ internal sealed class RateLimitActor : ReceiveActor, IWithTimers, IRateLimitHost
     private IReadOnlyList<WaitingCount> _waiting = [];
     private RestWatch _rest;
 
-    public RateLimitActor(
-        NodePermits permits,
-        ClusterMembership membership,
-        StoreSession session,
-        InboxDelivery inbox,
-        ClusterClock clock
-    )
+    public RateLimitActor(Parts parts)
     {
-        _permits = permits;
-        _membership = membership;
-        _session = session;
-        _inbox = inbox;
-        _clock = clock;
-        _alarm = new ClockAlarm(clock, Self, new Alarm());
-        _origin = clock.Provider.GetTimestamp();
+        _parts = parts;
+        _alarm = new ClockAlarm(parts.Clock, Self, new Alarm());
+        _origin = parts.Clock.Provider.GetTimestamp();
         Receive<Request>(OnRequest);
         Receive<Outcome>(outcome => outcome.Machine == _machine, outcome => outcome.Apply(outcome.Machine));
         Receive<Refreshed>(refreshed => Respond(refreshed.Request, _machine?.States ?? (IResponse)new Done()));
@@ -59,6 +45,14 @@ internal sealed class RateLimitActor : ReceiveActor, IWithTimers, IRateLimitHost
         // The alarm only has the machine continue, and an outcome of an earlier term does not matter.
         ReceiveAny(_ => { });
     }
+
+    public sealed record Parts(
+        NodePermits Permits,
+        ClusterMembership Membership,
+        StoreSession Session,
+        InboxDelivery Inbox,
+        ClusterClock Clock
+    );
 
     private sealed record Tick;
 
@@ -73,13 +67,13 @@ internal sealed class RateLimitActor : ReceiveActor, IWithTimers, IRateLimitHost
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public TimeSpan Now => _clock.Provider.GetElapsedTime(_origin);
+    public TimeSpan Now => _parts.Clock.Provider.GetElapsedTime(_origin);
 
-    public long Milliseconds => _clock.Environment.Milliseconds;
+    public long Milliseconds => _parts.Clock.Environment.Milliseconds;
 
-    bool IRateLimitHost.IsClockStill => _clock.Provider != _clock.Environment.Time;
+    bool IRateLimitHost.IsClockStill => _parts.Clock.Provider != _parts.Clock.Environment.Time;
 
-    RateLimitRules IRateLimitHost.Rules => _permits.Catalog.Current;
+    RateLimitRules IRateLimitHost.Rules => _parts.Permits.Catalog.Current;
 
     protected override void PreStart()
     {
@@ -99,7 +93,7 @@ internal sealed class RateLimitActor : ReceiveActor, IWithTimers, IRateLimitHost
         FollowIssuer();
         bool isHandled = base.AroundReceive(receive, message);
         _machine?.Continue();
-        DateTimeOffset? next = _machine?.ContinueAt is { } at ? _clock.Now + (at - Now) : null;
+        DateTimeOffset? next = _machine?.ContinueAt is { } at ? _parts.Clock.Now + (at - Now) : null;
         if (next is { } due)
             _alarm.Set(due);
         // The calls that waited for a predecessor should not wait for a tick too.
@@ -118,11 +112,11 @@ internal sealed class RateLimitActor : ReceiveActor, IWithTimers, IRateLimitHost
 
     private void FollowIssuer()
     {
-        ClusterView view = _membership.View;
+        ClusterView view = _parts.Membership.View;
         bool hasLease = view.HasLease(view.Self);
         bool isIssuer =
             NodePermits.IssuerOf(view)?.Profile.Id == view.Self.Profile.Id
-            && (hasLease ? _session.HasLease : !_session.IsCutOff);
+            && (hasLease ? _parts.Session.HasLease : !_parts.Session.IsCutOff);
         // Before it had a lease, the node could not know whether another was the issuer.
         if (_machine is not null && (!isIssuer || hasLease != _hadLease))
         {
@@ -132,16 +126,16 @@ internal sealed class RateLimitActor : ReceiveActor, IWithTimers, IRateLimitHost
         _hadLease = hasLease;
         if (!isIssuer || _machine is not null)
             return;
-        _machine = new RateLimitMachine(_clock.Environment.Random.NextInt64(1, long.MaxValue), this);
+        _machine = new RateLimitMachine(_parts.Clock.Environment.Random.NextInt64(1, long.MaxValue), this);
         _machine.OnMembers(NodePermits.MembersOf(view));
         _surveyAt = 0;
     }
 
     private void OnTick()
     {
-        _machine?.OnMembers(NodePermits.MembersOf(_membership.View));
+        _machine?.OnMembers(NodePermits.MembersOf(_parts.Membership.View));
         bool counts = _machine is { IsOpen: true } && Milliseconds >= _surveyAt;
-        if (_isReading || _session.ReachableStore is not { } store || !(counts || _permits.Catalog.IsStale))
+        if (_isReading || _parts.Session.ReachableStore is not { } store || !(counts || _parts.Permits.Catalog.IsStale))
             return;
         _isReading = true;
         if (counts)
@@ -150,7 +144,7 @@ internal sealed class RateLimitActor : ReceiveActor, IWithTimers, IRateLimitHost
 
         async Task<Surveyed> ReadAsync()
         {
-            await _permits.Catalog.GetAsync().ConfigureAwait(false);
+            await _parts.Permits.Catalog.GetAsync().ConfigureAwait(false);
             return new Surveyed(counts ? await store.RateLimits.CountWaitingAsync().ConfigureAwait(false) : null);
         }
     }
@@ -179,12 +173,12 @@ internal sealed class RateLimitActor : ReceiveActor, IWithTimers, IRateLimitHost
         switch (request.Body)
         {
             case ListPermits list:
-                Respond(request, _permits.List(list));
+                Respond(request, _parts.Permits.List(list));
                 return;
             case RefreshLimits:
                 var refreshed = new Refreshed(request);
-                _permits
-                    .Catalog.GetAsync(isChanged: true)
+                _parts
+                    .Permits.Catalog.GetAsync(isChanged: true)
                     .AsTask()
                     .PipeTo(Self, Sender, _ => refreshed, _ => refreshed);
                 return;
@@ -221,15 +215,16 @@ internal sealed class RateLimitActor : ReceiveActor, IWithTimers, IRateLimitHost
 
     void IRateLimitHost.ListPermits(long node)
     {
-        var request = new ListPermits(_membership.View.Self.Profile.Id, _machine!.Term);
+        var request = new ListPermits(_parts.Membership.View.Self.Profile.Id, _machine!.Term);
         Run(ListAsync(), failed: null, (machine, list) => machine.OnListed(node, list));
 
         // The term opens with these lists, and must know the operators' limits by then.
         async Task<PermitList?> ListAsync()
         {
-            await _permits.Catalog.GetAsync().ConfigureAwait(false);
-            Peer? peer = _membership.View.FindAny(node);
-            return await _permits.SendAsync(peer, ProgramId.DefaultTenant, request).ConfigureAwait(false) as PermitList;
+            await _parts.Permits.Catalog.GetAsync().ConfigureAwait(false);
+            Peer? peer = _parts.Membership.View.FindAny(node);
+            return await _parts.Permits.SendAsync(peer, ProgramId.DefaultTenant, request).ConfigureAwait(false)
+                as PermitList;
         }
     }
 
@@ -237,13 +232,13 @@ internal sealed class RateLimitActor : ReceiveActor, IWithTimers, IRateLimitHost
     void IRateLimitHost.WakeCalls(string limit, string tenant, int count)
     {
         var none = new WokenCalls(0, HasMore: false);
-        Task<WokenCalls>? waking = _session.Store?.RateLimits.WakeCallsAsync(limit, tenant, count);
+        Task<WokenCalls>? waking = _parts.Session.Store?.RateLimits.WakeCallsAsync(limit, tenant, count);
         _rest.NoteAction();
         Run(waking ?? Task.FromResult(none), none, (machine, woken) =>
         {
             machine.OnWoken(limit, tenant, woken);
             if (woken.Calls > 0)
-                _inbox.NudgeNotices(tenant);
+                _parts.Inbox.NudgeNotices(tenant);
         });
     }
 

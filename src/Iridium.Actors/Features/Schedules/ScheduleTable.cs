@@ -120,9 +120,6 @@ internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
             return blocked;
         });
 
-    public Task<ScheduleState[]> ListAsync(string tenant, string name) =>
-        database.ReadAsync(tenant, transaction => ReadStoredAsync(transaction, TenantTable.IdOf(tenant), name));
-
     /// <summary>Returns the first occurrence after a time, of the schedules that may run.</summary>
     public Task<DateTimeOffset?> FindNextAsync(DateTimeOffset after) =>
         database.FindAsync<DateTimeOffset?>(

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
 using Iridium.Actors.Client;
-using Iridium.Actors.Engine.Diagnostics;
 using Iridium.Actors.Engine.Node;
 using Iridium.Actors.Engine.Protocol;
 using Iridium.Actors.Engine.Store;

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Iridium.Actors.Engine.Diagnostics;
 using Iridium.Actors.Engine.Store.Sql;
 using Microsoft.Extensions.Logging;
 

@@ -1,5 +1,4 @@
 using Iridium.Actors.Engine.Store.Sql;
-using Iridium.Actors.Features.Batches;
 using Iridium.Actors.Features.Recipes;
 
 namespace Iridium.Actors.Engine.Store;

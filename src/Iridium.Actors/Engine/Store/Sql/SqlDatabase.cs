@@ -1,7 +1,6 @@
 using System.Data.Common;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
-using Iridium.Actors.Engine.Diagnostics;
 using Microsoft.Extensions.Logging;
 using Npgsql;
 
@@ -51,15 +50,7 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     public HighWaterMark LatestDeletion { get; } = new();
 
     /// <summary>What this process knows about the bytes that tenants store.</summary>
-    public StorageMeter Storage
-    {
-        get
-        {
-            if (field is null)
-                Interlocked.CompareExchange(ref field, new StorageMeter(this, logger), null);
-            return field;
-        }
-    }
+    public StorageMeter Storage => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(this, logger));
 
     protected ILogger Logger => logger;
 

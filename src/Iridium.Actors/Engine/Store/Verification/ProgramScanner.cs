@@ -128,11 +128,8 @@ internal sealed class ProgramScanner(SqlDatabase database, SqlAccount account)
         rows.Snapshots.AddRange(history.Snapshots);
         rows.Entries.AddRange(history.Entries);
         // Output is removed from its start, so only pages that are read from its end leave no gap.
-        await foreach (
-            OutputRow chunk in Paging.ReadAllAsync<OutputRow>(OutputPage, ReadBefore, default).ConfigureAwait(false)
-        )
-            rows.Output.Add(chunk);
-        rows.Output.Reverse();
+        IAsyncEnumerable<OutputRow> backward = Paging.ReadAllAsync<OutputRow>(OutputPage, ReadBefore, default);
+        rows.Output.AddRange(await backward.Reverse().ToListAsync().ConfigureAwait(false));
         return found;
 
         Task<IReadOnlyList<OutputRow>> ReadBefore(OutputRow? later) =>

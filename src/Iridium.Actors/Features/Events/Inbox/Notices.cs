@@ -158,7 +158,7 @@ internal sealed class Notices(SqlDatabase database)
     }
 
     /// <summary>Reads the watches that will call a program, as far as their arguments fit into a megabyte.</summary>
-    public Task<IReadOnlyList<Notice>> ListWatchesAsync(ProgramId target, int limit = MaxListed) =>
+    public Task<IReadOnlyList<Notice>> ListWatchesAsync(ProgramId target) =>
         database.QueryAsync(
             target.Tenant,
             $"""
@@ -167,7 +167,7 @@ internal sealed class Notices(SqlDatabase database)
                     SELECT key, SUM(size) OVER (ORDER BY size, key) AS total FROM (
                         SELECT key, length(arguments) AS size FROM iridium_inbox
                         WHERE tenant = {TenantTable.IdOf(target.Tenant)} AND target = {target.Name} AND kind = 'watch'
-                        LIMIT {limit}) sizes) totals
+                        LIMIT {MaxListed}) sizes) totals
                 WHERE total <= {MaxListedBytes})
             """,
             row => Read(row, target.Tenant)
