@@ -2,6 +2,7 @@ using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Features.Contracts;
 using Iridium.Actors.Features.Deployments;
 using Iridium.Actors.Tests.Archives;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Iridium.Actors.Tests.Contracts;
 
@@ -165,10 +166,10 @@ public sealed class OldCodeCheckTests : IDisposable
             for (int version = 0; version < new StoreOptions().KeptVersions; version++)
                 await first.DeployAsync("app", $"{Header}{Corrected}\nadded = {version}");
         }
-        await using TestNode node = await StartAsync();
-        ProgramStore store = await node.Services.Session.GetAsync();
-        ProgramRecord record = (await store.FindProgramAsync(node.Client.GetProgram("app").Id))!;
-        await store.OverwriteAsync(record, record.State with { Status = status });
+        // A node would try the stalled program again, and find that it can run.
+        await using var store = new ProgramStore(new StoreOptions { Location = _store.Location }, NullLogger.Instance);
+        ProgramRecord record = (await store.FindProgramAsync(new(ProgramId.DefaultTenant, "app")))!;
+        Assert.True(await store.OverwriteAsync(record, record.State with { Status = status }));
 
         for (int year = 0; year < 3; year++)
             await new VersionPruning(
