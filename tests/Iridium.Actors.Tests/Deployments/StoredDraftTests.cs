@@ -110,6 +110,34 @@ public sealed class StoredDraftTests : IAsyncLifetime
         await _node.AssertIntactAsync();
     }
 
+    [Fact]
+    public async Task An_archive_cannot_exceed_the_number_of_drafts()
+    {
+        await SaveAsync("new");
+        List<ArchiveRecord> records = await ArchiveFiles.RecordsOfAsync(await Client.ExportAsync());
+        int at = records.FindIndex(record => record.KindCase == ArchiveRecord.KindOneofCase.Draft);
+        records.InsertRange(at, Enumerable.Repeat(records[at], DraftTable.MaxDrafts));
+
+        var refusal = await Assert.ThrowsAsync<InvalidArchiveException>(async () =>
+            await Client.ForTenant("copy").ImportAsync(await ArchiveFiles.ForgeAsync(records))
+        );
+
+        Assert.Contains("too many drafts", refusal.Message);
+    }
+
+    [Fact]
+    public async Task A_tenant_that_has_moved_or_has_been_deleted_takes_no_draft()
+    {
+        await _node.DeployAsync("shop", "pass", "acme");
+
+        await Client.ExportAsync(new ExportOptions { Move = true });
+        await Assert.ThrowsAsync<ProgramSuspendedException>(() => SaveAsync("new"));
+        await _node.Tenants.DeleteAsync("acme");
+        await Assert.ThrowsAsync<ProgramNotFoundException>(() => SaveAsync("new"));
+
+        Assert.Null(await _node.Tenants.GetAsync("acme"));
+    }
+
     private Task<DeploymentDraft> SaveAsync(string name, int length = 10) =>
         Client
             .GetDraftHandle(name)

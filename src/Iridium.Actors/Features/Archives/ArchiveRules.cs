@@ -31,6 +31,7 @@ internal sealed class ArchiveRules
     private ProgramRules? _program;
     private bool _hasDeletions;
     private long _records;
+    private int _drafts;
 
     public long Programs { get; private set; }
 
@@ -103,6 +104,7 @@ internal sealed class ArchiveRules
                 break;
             case ArchiveRecord.KindOneofCase.Draft:
                 Require(record.Draft.Length <= DraftTable.MaxBytes, "a draft is too large");
+                Require(++_drafts <= DraftTable.MaxDrafts, "it has too many drafts");
                 RequireName("a draft", () => DraftTable.Decode(record.Draft.Span));
                 break;
             case ArchiveRecord.KindOneofCase.Program:

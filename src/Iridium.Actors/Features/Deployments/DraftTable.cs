@@ -2,6 +2,7 @@ using System.Text.Json;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Archives;
+using Iridium.Actors.Features.Pauses;
 using Iridium.Client.Http;
 using Iridium.Vm.Image;
 
@@ -121,8 +122,17 @@ internal sealed class DraftTable(SqlDatabase database)
         await database
             .WriteAsync(tenant, "draft", async transaction =>
             {
+                // An editor that is still open must not bring back a deleted tenant, whose late events would follow.
+                if (
+                    await TenantTable.LockAsync(transaction, tenant) is null
+                    && await DeletionLog.IsTenantDeletedAsync(transaction, tenant)
+                )
+                    throw new ProgramNotFoundException(
+                        $"Tenant {tenant} has been deleted, so the draft was not stored."
+                    );
                 long id = await TenantTable.CreateAndLockAsync(transaction, tenant);
                 await ImportTable.RequireNoneAsync(transaction, tenant);
+                await PauseTable.RequireNoTransferAsync(transaction, tenant);
                 await DeletionJobs.RequireNoneAsync(transaction, tenant, name);
                 List<DraftSummary> all = await transaction.QueryAsync(Summaries(tenant), Read);
                 DraftSummary? replaced = all.Find(one => one.Name == name);

@@ -8,7 +8,7 @@ namespace Iridium.Node.Tests.Documentation.Snippets;
 public sealed class SendingEvents
 {
     [Fact]
-    public async Task A_new_automation_alone_gets_the_bookings_that_exist_once_unless_its_tenant_is_full()
+    public async Task A_new_automation_alone_gets_the_bookings_that_exist_at_each_enabling_unless_its_tenant_is_full()
     {
         var all = new Bookings();
         await using IridiumTestHost host = await IridiumTestHost.StartAsync(services =>
@@ -32,7 +32,7 @@ public sealed class SendingEvents
                         {
                             var known = new IridiumEvent("booking.created", booking)
                             {
-                                Id = $"catch-up/{health.Deployment}/{booking.Id}",
+                                Id = $"{health.Id}/{booking.Id}", // The same if this handler is called again.
                                 Subject = booking.Id,
                                 Deployment = health.Deployment,
                             };
@@ -60,7 +60,10 @@ public sealed class SendingEvents
 
         await SwitchAsync();
 
-        Assert.Equal(["second", "first"], await acme.ListRunsAsync().Select(run => run.Deployment).ToArrayAsync());
+        Assert.Equal(
+            ["first", "second", "first"],
+            await acme.ListRunsAsync().Select(run => run.Deployment).ToArrayAsync()
+        );
         Assert.Equal("Send events to a URL", Assert.Single(await acme.ListRecipesAsync()).Title);
         await host
             .Services.GetRequiredService<IIridiumTenants>()
