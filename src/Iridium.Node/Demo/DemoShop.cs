@@ -67,6 +67,7 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster, Can
     ];
 
     private long _progressedAt = Stopwatch.GetTimestamp();
+    private Task<int>? _opening;
 
     /// <summary>Declares the shop's event, hook, functions and recipe, as an application does.</summary>
     public static void AddTo(IIridiumBuilder iridium) =>
@@ -77,11 +78,12 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster, Can
             .AddHostModule<ShopModule>("shop")
             .AddRecipe("large_orders", version: 1, SourceOf("large_orders"));
 
-    /// <summary>Waits until the cluster has its nodes, so that the programs are spread over it, or gives up.</summary>
+    /// <summary>Waits until the cluster has its nodes, or gives up. The shop begins to open meanwhile.</summary>
     /// <param name="report">Receives what the user should read.</param>
     public async Task WaitForNodesAsync(int nodes, Action<string> report)
     {
         report($"Waiting for {nodes} nodes, and then opening the shop...");
+        _opening = OpenAsync();
         for (TimeSpan waited = default; waited < JoinTimeout && await CountNodesAsync() < nodes; waited += RetryDelay)
             await Task.Delay(RetryDelay, stopping);
         if (await CountNodesAsync() < nodes)
@@ -95,7 +97,7 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster, Can
     {
         try
         {
-            int placed = await OpenAsync();
+            int placed = await (_opening ?? OpenAsync());
             onStarted();
             report(
                 "The demo shop is open, and orders are coming in. In the dashboard, try another minimum for its "
@@ -114,7 +116,7 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster, Can
     private async Task<int> CountNodesAsync() =>
         (await cluster.GetMembersAsync(stopping)).Count(member => member is { Status: "Up", Alias: not null });
 
-    /// <summary>Deploys the automations, and places the first orders.</summary>
+    /// <summary>Deploys the automations, places the first orders, and waits until they are handled.</summary>
     /// <returns>How many orders the shop has had.</returns>
     public async Task<int> OpenAsync()
     {
@@ -131,8 +133,24 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster, Can
         );
         var together = new ParallelOptions { MaxDegreeOfParallelism = ConcurrentOrders, CancellationToken = stopping };
         await Parallel.ForAsync(1, FirstOrders + 1, together, async (number, _) => await PlaceAsync(number));
+        for (TimeSpan waited = default; await PersistAsync(HasBacklogAsync); waited += RetryDelay)
+        {
+            if (waited > StallTimeout)
+                throw new IridiumTimeoutException("Its first orders still wait. The Activity page says why.");
+            await Task.Delay(RetryDelay, stopping);
+        }
         return FirstOrders;
     }
+
+    /// <summary>An order is published before it is handled, so the failures that the tour repairs come later.</summary>
+    /// <remarks>A run of <c>reviews</c> need only have started, because it sleeps for a minute.</remarks>
+    private async Task<bool> HasBacklogAsync() =>
+        await client
+            .ListRunsAsync(new RunQuery(), stopping)
+            .AnyAsync(
+                run => run.Deployment == "reviews" ? run.Status == RunStatus.Queued : run.EndedAt is null,
+                stopping
+            );
 
     /// <remarks>The first orders are placed together, so the latest event need not have the highest number.</remarks>
     private async Task<int> CountOrdersAsync()

@@ -45,10 +45,15 @@ public sealed class DemoBrowserTests : IAsyncLifetime
     {
         Uri address = await ReadAddressAsync().WaitAsync(TimeSpan.FromMinutes(2));
         await _tab.Page.GoToAsync($"{address}");
-        await _tab.ShowsAsync($"{Shipping} .failures", "20 runs failed");
+        // The demo has said that it is open, so the first page that loads has all the failures.
+        Assert.Contains("20 runs failed", await _tab.Page.GetContentAsync());
         await _tab.ReviewAsync("demo-automations");
 
         await ChangeRuleAsync();
+        await _tab.FollowAsync("nav a", "Automations");
+        await TrySettingAsync("checkout", "MAXIMUM", "95");
+        await _tab.ShowsAsync("#sheet .backtest", "Please call us for an order above 95 euros.");
+        await _tab.CaptureAsync("demo-checkout");
         await _tab.FollowAsync("nav a", "Automations");
         await _tab.FollowAsync($"{Shipping} .failures a", "Debug");
         await FindBugAsync();
@@ -114,12 +119,17 @@ public sealed class DemoBrowserTests : IAsyncLifetime
         _tab.AssertNoProblems();
     }
 
+    private async Task TrySettingAsync(string automation, string setting, string value)
+    {
+        await _tab.FollowAsync($"[data-path={automation}] a", "Settings");
+        await _tab.Page.EvaluateExpressionAsync($"document.querySelector('[name=\"setting:{setting}\"]').select()");
+        await _tab.Page.TypeAsync($"[name='setting:{setting}']", value);
+        await _tab.ClickAsync("button", "Try on recent events");
+    }
+
     private async Task ChangeRuleAsync()
     {
-        await _tab.FollowAsync("[data-path=vouchers] a", "Settings");
-        await _tab.Page.EvaluateExpressionAsync("document.querySelector('[name=\"setting:MINIMUM\"]').select()");
-        await _tab.Page.TypeAsync("[name='setting:MINIMUM']", "50");
-        await _tab.ClickAsync("button", "Try on recent events");
+        await TrySettingAsync("vouchers", "MINIMUM", "50");
         await _tab.ShowsAsync("#sheet .backtest tr:has(.differs)", "shop.send_voucher");
         await _tab.ShowsAsync("#sheet .subjects mark", "send_voucher");
         // The list has the focus, whose ring would be in the README's picture.
@@ -127,6 +137,7 @@ public sealed class DemoBrowserTests : IAsyncLifetime
         await _tab.ReviewAsync("demo-backtest");
         await _tab.ClickAsync("#sheet button", "Save");
         await _tab.ShowsAsync("#versions", "v2");
+        await _tab.CaptureAsync("demo-saved");
     }
 
     private async Task FindBugAsync()
@@ -186,6 +197,7 @@ public sealed class DemoBrowserTests : IAsyncLifetime
         using var http = new HttpClient { BaseAddress = new Uri(address, "api/") };
         HashSet<string> waiting = await ListReviewsAsync(http, "waiting");
         await KillAsync("node3");
+        await _tab.CaptureAsync("demo-killed");
         await _tab.FollowAsync("nav a", "Activity");
         await _tab.ShowsAsync("#latest .what", "order-");
         int latest = await _tab.Page.EvaluateExpressionAsync<int>(

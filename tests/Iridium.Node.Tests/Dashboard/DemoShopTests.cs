@@ -36,7 +36,9 @@ public sealed class DemoShopTests : IAsyncLifetime
         var cluster = _host.Services.GetRequiredService<Iridium.Actors.Client.IridiumCluster>();
         Assert.Equal(120, await new DemoShop(LateReplies.Of<IIridiumAdmin>(shop), cluster, patience.Token).OpenAsync());
         var failed = new ProgramQuery { Deployment = "shipping", Status = ProgramStatus.Failed };
-        await Poll.UntilAsync(async () => await shop.CountProgramsAsync(failed) == 20 && _log.Count("Shipped") == 100);
+        // The shop is open only when its history is complete, so nothing here waits.
+        Assert.Equal((100, 20), (_log.Count("Shipped"), await shop.CountProgramsAsync(failed)));
+        Assert.Empty(await shop.ListRunsAsync(new RunQuery { Status = RunStatus.Queued }).ToListAsync());
         Assert.All(await shop.ListDeploymentsAsync().ToListAsync(), automation => Assert.Empty(automation.Warnings));
         await shop.Context.Node.Current!.Asks.FlushAsync();
         var lower = new DeployOptions { Settings = new Dictionary<string, object?> { ["MAXIMUM"] = 95 } };
@@ -54,7 +56,6 @@ public sealed class DemoShopTests : IAsyncLifetime
             Subject = "order-1006",
             Status = RunStatus.Succeeded,
         };
-        await Poll.UntilAsync(async () => await shop.ListRunsAsync(small).AnyAsync());
         IReadOnlyList<RunStep> steps = await shop.ListRunStepsAsync(
             (await shop.ListRunsAsync(small).SingleAsync()).Number
         );
