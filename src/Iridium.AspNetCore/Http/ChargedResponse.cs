@@ -10,7 +10,7 @@ namespace Iridium.AspNetCore.Http;
 /// read it, and counts against the tenant meanwhile.
 /// </summary>
 internal sealed class ChargedResponse(HttpContext context, Stream inner, RequestTicket ticket, TimeProvider time)
-    : Stream
+    : ForwardStream
 {
     /// <summary>The server copies all that it is given, and only then waits for the client.</summary>
     private const int SliceBytes = 64 << 10;
@@ -32,20 +32,6 @@ internal sealed class ChargedResponse(HttpContext context, Stream inner, Request
 
     /// <summary>A stream can stay open for hours, so its entry cannot wait for its end.</summary>
     public RequestAudit? Audit { get; init; }
-
-    public override bool CanRead => false;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => true;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     /// <exception cref="ApiProblem">There is no room for the bytes, and none were written.</exception>
     public override async ValueTask WriteAsync(
@@ -100,12 +86,6 @@ internal sealed class ChargedResponse(HttpContext context, Stream inner, Request
     public override void Flush() => inner.Flush();
 
     public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     private async Task WaitBrieflyAsync(Task write)
     {

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using Iridium.Actors;
 using Iridium.Node.Options;
 using Microsoft.Win32.SafeHandles;
 
@@ -139,7 +140,7 @@ internal static class StandardStreams
     }
 
     /// <summary>Writes directly to an inherited file descriptor, which other processes may share.</summary>
-    private sealed class DescriptorStream(int descriptor, bool isClosed) : Stream
+    private sealed class DescriptorStream(int descriptor, bool isClosed) : ForwardStream
     {
         /// <summary>Whether write errors are ignored.</summary>
         public bool IgnoresErrors { get; init; }
@@ -154,20 +155,6 @@ internal static class StandardStreams
         private const int PipeBytes = 4096;
 
         private bool _isGivenUp;
-
-        public override bool CanRead => false;
-
-        public override bool CanSeek => false;
-
-        public override bool CanWrite => true;
-
-        public override long Length => throw new NotSupportedException();
-
-        public override long Position
-        {
-            get => throw new NotSupportedException();
-            set => throw new NotSupportedException();
-        }
 
         public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
 
@@ -196,12 +183,6 @@ internal static class StandardStreams
         }
 
         public override void Flush() { }
-
-        public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-        public override void SetLength(long value) => throw new NotSupportedException();
 
         private bool AwaitReader()
         {

@@ -9,7 +9,7 @@ namespace Iridium.Actors.Features.HttpRequests;
 /// body, and the next response can be another tenant's. A connection in HTTP/1.0 is closed too. Its server does that
 /// (RFC 9112, section 9.3), but .NET would reuse it, and a POST that fails on it cannot safely be repeated.
 /// </remarks>
-internal sealed partial class LenientStream(Stream connection) : Stream
+internal sealed partial class LenientStream(Stream connection) : ForwardStream
 {
     /// <summary>.NET rejects a longer head.</summary>
     private const int MaxHeadBytes = 64 << 10;
@@ -23,18 +23,6 @@ internal sealed partial class LenientStream(Stream connection) : Stream
     private bool _awaitsHead;
 
     public override bool CanRead => true;
-
-    public override bool CanWrite => true;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     [GeneratedRegex(
         """
@@ -83,13 +71,7 @@ internal sealed partial class LenientStream(Stream connection) : Stream
 
     public override void Flush() => connection.Flush();
 
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
     public override void Write(byte[] buffer, int offset, int count) => connection.Write(buffer, offset, count);
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {
