@@ -25,6 +25,9 @@ internal sealed class TokenCache(IServiceProvider services, TimeProvider? time =
     /// <summary>How long to wait for the store when there is an earlier result to fall back on.</summary>
     private static readonly TimeSpan RefreshTimeout = TimeSpan.FromSeconds(2);
 
+    /// <summary>An older failure says nothing about the store's present state.</summary>
+    private static readonly TimeSpan MaxFailureAge = TimeSpan.FromSeconds(10);
+
     private readonly TimeProvider _time = time ?? TimeProvider.System;
     private readonly ConcurrentDictionary<string, Entry<AccessToken?>> _valid = new();
     private readonly SemaphoreSlim _lookups = new(2);
@@ -35,7 +38,8 @@ internal sealed class TokenCache(IServiceProvider services, TimeProvider? time =
 
     private sealed record Entry<T>(T Value, long ReadAt, int Generation)
     {
-        public CacheRefresh? Refresh { get; set; }
+        /// <summary>When the latest attempt to replace the entry has failed.</summary>
+        public long? FailedAt { get; set; }
 
         /// <summary>The read that replaces the entry. All requests that find the entry stale share it.</summary>
         public Task<Entry<T>>? Pending { get; set; }
@@ -115,18 +119,30 @@ internal sealed class TokenCache(IServiceProvider services, TimeProvider? time =
             return new(ReadAsync(read, now, generation));
         lock (known!)
         {
-            known.Refresh ??= new CacheRefresh(_time, RefreshTimeout);
+            // After a failure, requests use the old entry at once, while one read at a time tries the store.
+            bool isOutage = known.FailedAt is { } failedAt && _time.GetElapsedTime(failedAt) < MaxFailureAge;
             if (known.Pending is not { IsCompleted: false })
-                known.Pending = known.Refresh.RunAsync(known, ReplaceAsync);
-            return new(known.Pending);
+                known.Pending = isOutage ? Task.Run(TryReplaceAsync) : TryReplaceAsync();
+            return isOutage ? new(known) : new(known.Pending);
         }
 
-        async Task<Entry<T>> ReplaceAsync(CancellationToken cancellationToken)
+        async Task<Entry<T>> TryReplaceAsync()
         {
-            var successor = new Entry<T>(await read(cancellationToken), now, generation);
-            known.Successor = successor;
-            return successor;
+            using var timeout = new CancellationTokenSource(RefreshTimeout);
+            try
+            {
+                return await ReplaceAsync(timeout.Token).WaitAsync(timeout.Token);
+            }
+            catch (Exception outage) when (outage is StoreUnavailableException or OperationCanceledException)
+            {
+                lock (known)
+                    known.FailedAt = _time.GetTimestamp();
+                return known;
+            }
         }
+
+        async Task<Entry<T>> ReplaceAsync(CancellationToken cancellationToken) =>
+            known.Successor = new Entry<T>(await read(cancellationToken), now, generation);
     }
 
     private static async Task<Entry<T>> ReadAsync<T>(Func<CancellationToken, Task<T>> read, long now, int generation)
