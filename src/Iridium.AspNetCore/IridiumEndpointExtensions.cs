@@ -74,10 +74,7 @@ public static partial class IridiumWebExtensions
         {
             if (endpoint.RequestDelegate is not { } next)
                 return;
-            var gate = new AccessGate(
-                endpoint.ApplicationServices,
-                new Admission(endpoint.ApplicationServices).ThrottleAsync
-            );
+            var gate = new AccessGate(endpoint.ApplicationServices);
             endpoint.RequestDelegate = async context =>
             {
                 try

@@ -36,18 +36,13 @@ internal static class FileRoutes
     {
         byte[] content = await ProgramOf(request).ReadFileAsync(request.Segment("path"), request.Cancellation)
             ?? throw NoFile(request);
-        request.RenewDeadline();
-        HttpResponse response = request.Context.Response;
         // A program chooses the content, so a browser must never interpret it.
-        response.ContentType = BinaryType;
-        response.Headers.XContentTypeOptions = "nosniff";
-        response.ContentLength = content.Length;
-        await response.Body.WriteAsync(content, request.Cancellation);
+        await request.WriteBodyAsync(content, BinaryType);
     }
 
     private static async Task WriteAsync(ApiRequest request)
     {
-        ReadOnlyMemory<byte> content = await request.ReadBytesAsync(request.Options.MaxBodyBytes);
+        ReadOnlyMemory<byte> content = await request.ReadBytesAsync();
         await ProgramOf(request).WriteFileAsync(request.Segment("path"), content, request.Cancellation);
     }
 

@@ -70,26 +70,15 @@ internal sealed class StoreRoutes(IServiceProvider services)
         await request.Client.ExportAsync(response.Body, options, request.Cancellation);
     }
 
-    /// <summary>Runs an operation without a deadline, and responds with its result or with events.</summary>
-    private static async Task RespondAsync<T>(
-        ApiRequest request,
-        Func<IProgress<OperationProgress>?, CancellationToken, Task<T>> operation
-    )
-    {
-        if (!RolloutRoutes.AcceptsEvents(request))
-        {
-            request.RemoveDeadline();
-            await request.WriteAsync(await operation(null, request.Cancellation));
-            return;
-        }
-        await RolloutRoutes.RespondAsync(request, operation);
-    }
-
     private Task ImportAsync(ApiRequest request)
     {
         if (request.Context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
             limit.MaxRequestBodySize = null;
-        return RespondAsync(request, (progress, cancellation) => ImportAsync(request, progress, cancellation));
+        return LongOperation.RespondAsync(
+            request,
+            (progress, stop) => ImportAsync(request, progress, stop),
+            hasDeadline: false
+        );
     }
 
     private async Task<ImportSummary> ImportAsync(
@@ -117,8 +106,7 @@ internal sealed class StoreRoutes(IServiceProvider services)
     private static async Task<ResumeResult> ResumeAsync(ApiRequest request)
     {
         request.RemoveDeadline();
-        long programs = await request.Client.ResumeImportedAsync(request.Cancellation);
-        return new ResumeResult(programs);
+        return new ResumeResult(await request.Client.ResumeImportedAsync(request.Cancellation));
     }
 
     private Task<HostContractReport> CheckAsync(ApiRequest request, JsonElement contract)
@@ -133,10 +121,11 @@ internal sealed class StoreRoutes(IServiceProvider services)
     private Task VerifyAsync(ApiRequest request)
     {
         var options = new VerifyOptions { Tenant = request.Text(Tenant), Repair = request.Flag(Repair) };
-        return RespondAsync(request, (progress, cancellation) =>
-            services
-                .GetRequiredService<IridiumCluster>()
-                .VerifyStoreAsync(options with { Progress = progress }, cancellation)
+        var cluster = services.GetRequiredService<IridiumCluster>();
+        return LongOperation.RespondAsync(
+            request,
+            (progress, stop) => cluster.VerifyStoreAsync(options with { Progress = progress }, stop),
+            hasDeadline: false
         );
     }
 }

@@ -46,26 +46,18 @@ internal static class SettingRoutes
         ];
 
     private static Task<Deployment> SetAsync(ApiRequest request, RolloutRequest body) =>
-        RolloutRoutes
-            .HandleOf(request)
-            .SetSettingsAsync(body.Settings ?? [], RolloutRoutes.OptionsOf(request, body), request.Cancellation);
+        request.Deployment.SetSettingsAsync(
+            body.Settings ?? [],
+            RolloutRoutes.OptionsOf(request, body),
+            request.Cancellation
+        );
 
     private static async Task PlanAsync(ApiRequest request)
     {
         RolloutRequest body = await request.ReadAsync<RolloutRequest>();
-        DeployOptions options = RolloutRoutes.OptionsOf(request, body);
-        DeploymentHandle deployment = RolloutRoutes.HandleOf(request);
-        await RolloutRoutes.RespondAsync(request, async (progress, cancellation) =>
-            PlanResult.Of(
-                await deployment.PlanSettingsAsync(
-                    body.Settings ?? [],
-                    options with
-                    {
-                        Progress = progress,
-                    },
-                    cancellation
-                )
-            )
+        DeploymentHandle deployment = request.Deployment;
+        await RolloutRoutes.PlanAsync(request, RolloutRoutes.OptionsOf(request, body), (options, cancellation) =>
+            deployment.PlanSettingsAsync(body.Settings ?? [], options, cancellation)
         );
     }
 }

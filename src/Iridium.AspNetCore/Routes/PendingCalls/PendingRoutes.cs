@@ -38,12 +38,10 @@ internal static class PendingRoutes
                 .Returns(DescribeAsync),
             Post("completePendingCall", $"{Pending}/complete", IridiumRoles.Approve)
                 .WithSummary("Approves a call, or supplies the result of a callback. A repeat gets 409.")
-                .Accepts<PendingResult>()
-                .Returns(CompleteAsync),
+                .Returns<PendingResult, PendingCall>(CompleteAsync, whenEmpty: new()),
             Post("failPendingCall", $"{Pending}/fail", IridiumRoles.Approve)
                 .WithSummary("Rejects a call, or fails a callback. The program gets an exception with the message.")
-                .Accepts<PendingFailure>()
-                .Returns(FailAsync),
+                .Returns<PendingFailure, PendingCall>(FailAsync, whenEmpty: new()),
         ];
 
     private static IAsyncEnumerable<PendingCall> ListAsync(ApiRequest request)
@@ -61,19 +59,19 @@ internal static class PendingRoutes
             );
     }
 
-    private static async Task<PendingCall> CompleteAsync(ApiRequest request)
-    {
-        PendingResult body = await request.ReadAsync(whenEmpty: new PendingResult());
-        IIridiumPendingCalls calls = request.Client.PendingCalls;
-        string id = request.Segment("id");
-        return await calls.CompleteAsync(id, body.Result, request.Caller.Name, request.Cancellation);
-    }
+    private static Task<PendingCall> CompleteAsync(ApiRequest request, PendingResult body) =>
+        request.Client.PendingCalls.CompleteAsync(
+            request.Segment("id"),
+            body.Result,
+            request.Caller.Name,
+            request.Cancellation
+        );
 
-    private static async Task<PendingCall> FailAsync(ApiRequest request)
-    {
-        PendingFailure body = await request.ReadAsync(whenEmpty: new PendingFailure());
-        IIridiumPendingCalls calls = request.Client.PendingCalls;
-        string id = request.Segment("id");
-        return await calls.FailAsync(id, body.Message, request.Caller.Name, request.Cancellation);
-    }
+    private static Task<PendingCall> FailAsync(ApiRequest request, PendingFailure body) =>
+        request.Client.PendingCalls.FailAsync(
+            request.Segment("id"),
+            body.Message,
+            request.Caller.Name,
+            request.Cancellation
+        );
 }

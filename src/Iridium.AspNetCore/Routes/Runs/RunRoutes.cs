@@ -1,5 +1,4 @@
 using System.Globalization;
-using Iridium.Actors.Features.Deployments;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
 using static Iridium.AspNetCore.Http.ApiRoute;
@@ -73,17 +72,16 @@ internal static class RunRoutes
 
     private static async Task<JobDescription> StartAsync(ApiRequest request, RedeliveryRequest body)
     {
-        JobDescription job = await TargetOf(request)
-            .StartRedeliveryAsync(OptionsOf(request, body), request.Cancellation);
+        JobDescription job = await request.Deployment.StartRedeliveryAsync(
+            OptionsOf(request, body),
+            request.Cancellation
+        );
         request.Context.Response.Headers.Location = $"{request.BasePath}/jobs/{job.Id}";
         return job;
     }
 
     private static Task<RedeliveryPreview> PreviewAsync(ApiRequest request, RedeliveryRequest body) =>
-        TargetOf(request).PreviewRedeliveryAsync(OptionsOf(request, body), request.Cancellation);
-
-    private static DeploymentHandle TargetOf(ApiRequest request) =>
-        request.Client.GetDeploymentHandle(request.Segment("deployment"));
+        request.Deployment.PreviewRedeliveryAsync(OptionsOf(request, body), request.Cancellation);
 
     private static RedeliveryOptions OptionsOf(ApiRequest request, RedeliveryRequest body) =>
         new()
