@@ -120,13 +120,12 @@ internal sealed class Pipeline(IServiceProvider services, Site site)
         // Only the parts that an operator's page shares with the console could be translated.
         if (!visit.IsConsole)
             Words.UseEnglish();
-        Html body;
         try
         {
             if (HttpMethods.IsPost(context.Request.Method))
                 await ReadFormAsync(context, route, deadline.Token);
             SetHeaders(context.Response, route);
-            body = await route.Render(visit);
+            return await route.Render(visit);
         }
         catch (Exception failure) when (StatusOf(failure) is { } status)
         {
@@ -137,9 +136,8 @@ internal sealed class Pipeline(IServiceProvider services, Site site)
                 context.Response.StatusCode = status;
                 context.Response.Headers["Iridium-Limit"] = limit;
             }
-            body = ErrorPage.Render(context, site.Options, route, visit, failure);
+            return ErrorPage.Render(context, site.Options, route, visit, failure);
         }
-        return body;
     }
 
     private void SetHeaders(HttpResponse response, DashboardRoute route)

@@ -160,8 +160,7 @@ internal static class Parts
         Anchor(visit.Link("deployment", ("name", name)), name);
 
     /// <summary>Returns a number with its noun, such as "1 program" or "1,200 programs".</summary>
-    public static string Count(long count, string noun, string? plural = null) =>
-        Format($"{count:N0} {(count == 1 ? noun : plural ?? $"{noun}s")}");
+    public static string Count(long count, string noun) => Format($"{count:N0} {(count == 1 ? noun : $"{noun}s")}");
 
     public static string Compact(double number) =>
         number switch

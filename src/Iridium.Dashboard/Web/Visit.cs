@@ -58,6 +58,10 @@ internal sealed record Visit(
                 : ProgramId.Parse(Caller.Tenant, Name)
         );
 
+    /// <summary>The latest events of the log first, without their data.</summary>
+    public IAsyncEnumerable<LoggedEvent> ListLatestEvents(EventQuery query) =>
+        Client.ListEventsAsync(query with { NewestFirst = true, OmitsData = true }, Cancellation);
+
     /// <inheritdoc cref="HistoryCache.UseAsync"/>
     /// <param name="program">Null for the copy in a backtest that the request names.</param>
     public Task<T> UseHistoryAsync<T>(ProgramDescription? program, long? position, Func<IProgramHistory, T> use) =>

@@ -187,7 +187,7 @@ internal static class EditorPage
     )
     {
         List<LoggedEvent> recent = await visit
-            .Client.ListEventsAsync(new EventQuery { NewestFirst = true, OmitsData = true }, visit.Cancellation)
+            .ListLatestEvents(new())
             .Take(RecentEvents)
             .Where(one => !visit.IsConsole || !EventNames.IsSystem(one.Type))
             .ToListAsync(visit.Cancellation);

@@ -44,7 +44,7 @@ internal static class TestActions
             .Where(EventNames.IsType)
             .Union(visit.Client.ListEventTypes().Select(one => one.Type).Concat(EventNames.HealthTypes).Where(Handles));
         List<LoggedEvent> recent = await visit
-            .Client.ListEventsAsync(new() { NewestFirst = true, OmitsData = true }, visit.Cancellation)
+            .ListLatestEvents(new())
             .Take(MaxSearched)
             .Where(one => one is { Deployment: null, Type: not EventNames.ScheduleType } && Handles(one.Type))
             .Take(MaxOffered)

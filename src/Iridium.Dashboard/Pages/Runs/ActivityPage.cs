@@ -38,6 +38,8 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
     /// <summary>Whether an operator has asked for the tenant's calls and timers too.</summary>
     private bool ListsAllRuns => visit.Text("show") == "runs";
 
+    private long After => visit.Number("after") ?? 0;
+
     public static async Task<Html> RenderAsync(Visit visit)
     {
         // The page shows neither of these, which would be most of what it holds.
@@ -163,12 +165,11 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
         );
     }
 
-    private Task<List<LoggedEvent>> ReadEventsAsync(EventQuery query, int count) =>
-        visit
-            .Client.ListEventsAsync(query with { NewestFirst = true, OmitsData = true }, visit.Cancellation)
-            .Take(count)
-            .ToListAsync(visit.Cancellation)
-            .AsTask();
+    private ValueTask<List<LoggedEvent>> ReadEventsAsync(EventQuery query, int count) =>
+        visit.ListLatestEvents(query).Take(count).ToListAsync(visit.Cancellation);
+
+    private Task<(List<LoggedEvent>, Html)> ReadPageAsync(IAsyncEnumerable<LoggedEvent> events) =>
+        Parts.ReadPageAsync(visit, events, ShortPageSize, one => one.Number);
 
     private async Task<ILookup<long?, ListedRun>> ReadRunsAsync(IEnumerable<LoggedEvent> events)
     {
@@ -179,12 +180,9 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
 
     private async Task<Html> LatestEventsAsync()
     {
-        List<LoggedEvent> events = await ReadEventsAsync(
-            new EventQuery { After = visit.Number("after") ?? 0 },
-            ShortPageSize + 1
-        );
+        (List<LoggedEvent> events, Html pager) = await ReadPageAsync(visit.ListLatestEvents(new() { After = After }));
         ILookup<long?, ListedRun> runs = await ReadRunsAsync(events);
-        Html rows = Each(events.Take(ShortPageSize), one =>
+        Html rows = Each(events, one =>
         {
             string link = visit.Link("activity", one.Subject is null ? ("event", one.Id) : ("subject", one.Subject));
             Html silence = Each(ExplainSilence(one, runs[one.Number]), why =>
@@ -193,21 +191,13 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
             return Row(one.Number, link, HeadlineOf(one), $"{Each(runs[one.Number], Brief)}{silence}", one.PublishedAt);
         });
         string purpose = T("Each event appears here, with what your automations did.");
-        return List(
-            rows,
-            $"{T("There are no events.")} {await ReachAsync(visit)} {purpose}",
-            "after",
-            events.Count > ShortPageSize ? events[^2].Number : null
-        );
+        return List(rows, $"{T("There are no events.")} {await ReachAsync(visit)} {purpose}", pager);
     }
 
     private async Task<Html> WaitingEventsAsync()
     {
-        List<LoggedEvent> events = await WaitingEvents
-            .ListAsync(visit, visit.Number("after") ?? 0)
-            .Take(ShortPageSize + 1)
-            .ToListAsync(visit.Cancellation);
-        Html rows = Each(events.Take(ShortPageSize), one =>
+        (List<LoggedEvent> events, Html pager) = await ReadPageAsync(WaitingEvents.ListAsync(visit, After));
+        Html rows = Each(events, one =>
         {
             string automation = one.Program!.Split('/')[0];
             Html outcome = $"""
@@ -222,12 +212,7 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
                 one.PublishedAt
             );
         });
-        return List(
-            rows,
-            H($"There are no queued runs."),
-            "after",
-            events.Count > ShortPageSize ? events[^2].Number : null
-        );
+        return List(rows, H($"There are no queued runs."), pager);
     }
 
     private async Task<Html> LatestRunsAsync(RunStatus? status)
@@ -253,15 +238,14 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
                 RunStatus.Running => H($"There are no running runs."),
                 _ => $"{T("There are no such runs.")} {await ReachAsync(visit)}",
             },
-            "from",
-            runs.Length > ShortPageSize ? runs[^1].Number : null
+            Pager(visit, "from", runs.Length > ShortPageSize ? runs[^1].Number : null)
         );
     }
 
-    private Html List(Html rows, Html empty, string parameter, long? next)
+    private static Html List(Html rows, Html empty, Html pager)
     {
         Html list = rows.IsEmpty ? Empty(empty) : $"""<ul class="list">{rows}</ul>""";
-        return $"""<section class="card" id="latest">{list}</section>{Pager(visit, parameter, next)}""";
+        return $"""<section class="card" id="latest">{list}</section>{pager}""";
     }
 
     private static Html Row(long number, string link, Html title, Html outcome, DateTimeOffset time) =>
@@ -289,7 +273,7 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
         {
             Subject = subject,
             Id = visit.Text("event"),
-            After = visit.Number("after") ?? 0,
+            After = After,
         };
         List<LoggedEvent> found = await ReadEventsAsync(query, ShortPageSize + 1);
         if (found.Count == 0 && subject is not null)
