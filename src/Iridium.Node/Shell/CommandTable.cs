@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json;
 
 namespace Iridium.Node.Shell;
 
@@ -59,12 +60,14 @@ public sealed record CommandArgument(
 /// <param name="Arguments">The arguments, in the order that help shows.</param>
 public sealed record CommandEntry(
     ShellCommand Command,
-    string Name,
     string Summary,
     string Details,
     params ImmutableArray<CommandArgument> Arguments
 )
 {
+    /// <summary>What the user types, such as <c>!load_file</c>.</summary>
+    public string Name { get; } = "!" + JsonNamingPolicy.SnakeCaseLower.ConvertName($"{Command}");
+
     /// <summary>The name and arguments, as help shows them.</summary>
     public string Syntax => string.Join(' ', Arguments.Select(argument => argument.Syntax).Prepend(Name));
 }
@@ -83,14 +86,12 @@ public static class CommandTable
     [
         new(
             ShellCommand.Help,
-            "!help",
             "Lists the commands, or describes one.",
             "",
             new CommandArgument("command", ArgumentKind.Command, Required: false)
         ),
         new(
             ShellCommand.LoadFile,
-            "!load_file",
             "Runs a Python or assembly file in this shell's VM.",
             """
             Prompts for the file if none is specified. The code is appended to the VM's program, so you can inspect its
@@ -101,7 +102,6 @@ public static class CommandTable
         ),
         new(
             ShellCommand.Spawn,
-            "!spawn",
             "Runs a Python or assembly script in the background, on any node.",
             """
             Prompts for the file if none is specified. The script's output appears at this prompt, wherever it runs.
@@ -120,7 +120,6 @@ public static class CommandTable
         ),
         new(
             ShellCommand.Send,
-            "!send",
             "Sends a line of input to a durable script.",
             "Everything after the name is sent verbatim.",
             NamedProgram,
@@ -128,7 +127,6 @@ public static class CommandTable
         ),
         new(
             ShellCommand.Attach,
-            "!attach",
             "Shows a program's output at this prompt.",
             """
             Output continues where this shell last showed it, or starts at the oldest retained line. A named program
@@ -139,14 +137,12 @@ public static class CommandTable
         ),
         new(
             ShellCommand.Detach,
-            "!detach",
             "Stops showing a program's output.",
             "The program keeps running, and is no longer slowed by this shell.",
             NamedProgram
         ),
         new(
             ShellCommand.Move,
-            "!move",
             "Moves a durable program to another node.",
             "That node becomes the program's preferred node. If it fails, the program resumes elsewhere.",
             NamedProgram,
@@ -154,14 +150,12 @@ public static class CommandTable
         ),
         new(
             ShellCommand.Drain,
-            "!drain",
             "Moves all durable programs off a node.",
             "A node that is stopped by !quit or SIGTERM drains itself.",
             new CommandArgument("alias", ArgumentKind.Alias)
         ),
         new(
             ShellCommand.Debug,
-            "!debug",
             "Steps backward and forward through a durable program's history.",
             """
             The debugger works on a copy, and the program keeps running. Its commands include `failure`, `back`, `step`,
@@ -171,7 +165,6 @@ public static class CommandTable
         ),
         new(
             ShellCommand.Kill,
-            "!kill",
             "Stops the code that is running at this prompt, or terminates a program.",
             """
             `!kill 3` terminates script 3 of this node, and `!kill node2/3` script 3 of node2. A named program
@@ -181,14 +174,12 @@ public static class CommandTable
         ),
         new(
             ShellCommand.State,
-            "!state",
             "Shows the position and timers of a program's VM, or this prompt's variables.",
             "`!describe` shows a program's waiting tasks and last failure.",
             OptionalProgram
         ),
         new(
             ShellCommand.Trace,
-            "!trace",
             "Traces the next instructions of a running program.",
             "`!trace node2/3 50` traces 50 instructions. The default is 20 and the limit is 100. "
                 + "The program is not affected.",
@@ -200,27 +191,25 @@ public static class CommandTable
         ),
         new(
             ShellCommand.StartCluster,
-            "!start_cluster",
             "Starts a cluster that other nodes can join.",
             "If a running cluster uses this node's store, the node joins that cluster instead."
         ),
         new(
             ShellCommand.JoinCluster,
-            "!join_cluster",
             "Joins the cluster of another node.",
             "For example: !join_cluster 127.0.0.1 2254, or !join_cluster localhost:2254",
             new CommandArgument("host", ArgumentKind.Host),
             new CommandArgument("port", ArgumentKind.Port, Required: false)
         ),
-        new(ShellCommand.ClusterMembers, "!cluster_members", "Lists the nodes of the cluster.", ""),
-        new(ShellCommand.Registers, "!registers", "Lists the registers of this shell's VM.", ""),
-        new(ShellCommand.ClearRegisters, "!clear_registers", "Sets the VM's registers to zero.", ""),
-        new(ShellCommand.Program, "!program", "Lists the VM's program.", ""),
-        new(ShellCommand.ClearProgram, "!clear_program", "Clears the VM's program, stack and heap.", ""),
-        new(ShellCommand.Reset, "!reset", "Resets the VM: registers, program, stack, heap and variables.", ""),
-        new(ShellCommand.Symbols, "!symbols", "Lists the VM's labels and constants.", ""),
-        new(ShellCommand.History, "!history", "Lists the lines typed so far.", ""),
-        new(ShellCommand.Quit, "!quit", "Ends this session.", ""),
+        new(ShellCommand.ClusterMembers, "Lists the nodes of the cluster.", ""),
+        new(ShellCommand.Registers, "Lists the registers of this shell's VM.", ""),
+        new(ShellCommand.ClearRegisters, "Sets the VM's registers to zero.", ""),
+        new(ShellCommand.Program, "Lists the VM's program.", ""),
+        new(ShellCommand.ClearProgram, "Clears the VM's program, stack and heap.", ""),
+        new(ShellCommand.Reset, "Resets the VM: registers, program, stack, heap and variables.", ""),
+        new(ShellCommand.Symbols, "Lists the VM's labels and constants.", ""),
+        new(ShellCommand.History, "Lists the lines typed so far.", ""),
+        new(ShellCommand.Quit, "Ends this session.", ""),
     ];
 
     /// <summary>
