@@ -184,11 +184,7 @@ internal sealed class StandardLibrary : ILibrary
         MemberTable table
     )
     {
-        if (!members.TryGetValue(type, out Dictionary<string, Value>? own))
-        {
-            own = [];
-            members[type] = own;
-        }
+        Dictionary<string, Value> own = members.GetOrAdd(type, _ => []);
         own.EnsureCapacity(own.Count + table.Members.Count);
         foreach ((string name, Value member) in Own(type.Name, table))
             own[name] = member;

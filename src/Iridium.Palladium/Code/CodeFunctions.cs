@@ -63,8 +63,5 @@ internal static class CodeFunctions
     private static string FileAt(ref NativeCall call) =>
         call.String(1) is { Length: <= MaxFileLength } file
             ? file
-            : throw new ProgramError(
-                ErrorKind.ValueError,
-                $"the name of a file has at most {MaxFileLength} characters"
-            );
+            : throw ProgramErrors.Value($"the name of a file has at most {MaxFileLength} characters");
 }

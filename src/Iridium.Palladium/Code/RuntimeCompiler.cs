@@ -103,7 +103,7 @@ internal static class RuntimeCompiler
             steps = allowed + 1;
         }
         machine.Meter.Work(FuelPerStep * (100 + Math.Min(steps, allowed)));
-        return steps <= allowed ? result : throw ProgramError.OutOfMemory();
+        return steps <= allowed ? result : throw ProgramErrors.Memory();
     }
 
     /// <summary>Converts an error of the compiler to the exception that CPython raises.</summary>

@@ -72,10 +72,7 @@ internal sealed class DataWriter(int maxBytes, IReadOnlySet<object>? serialized)
     private void WriteNested(Value field)
     {
         if (_depth == MaxDepth)
-            throw new ProgramError(
-                ErrorKind.ValueError,
-                $"data is more than {MaxDepth} objects deep, or contains itself"
-            );
+            throw ProgramErrors.Value($"data is more than {MaxDepth} objects deep, or contains itself");
         CheckLength(field.String?.Length ?? 0);
         _depth++;
         Write(field);
@@ -86,7 +83,7 @@ internal sealed class DataWriter(int maxBytes, IReadOnlySet<object>? serialized)
     private void CheckLength(long more = 0)
     {
         if (_to.Length + more + _skipped / 16 > maxBytes)
-            throw new ProgramError(ErrorKind.ValueError, $"data is larger than {maxBytes} bytes");
+            throw ProgramErrors.Value($"data is larger than {maxBytes} bytes");
     }
 
     private void Write(Value value)
@@ -144,8 +141,7 @@ internal sealed class DataWriter(int maxBytes, IReadOnlySet<object>? serialized)
                 WriteInstance(instance);
                 break;
             case HeapObject item:
-                throw new ProgramError(
-                    ErrorKind.TypeError,
+                throw ProgramErrors.Type(
                     $"'{item.Class.Name}' objects are not plain data; send numbers, strings, lists, dicts or "
                         + $"dataclasses"
                 );

@@ -138,7 +138,7 @@ internal sealed class HostBinding
             return SingletonObject.Ellipsis;
         throw declared.Default.Length > 0
             ? Changed($"its parameter '{declared.Name}' is now required")
-            : new ProgramError(ErrorKind.TypeError, $"{_function.Name}() missing required argument: '{declared.Name}'");
+            : ProgramErrors.Type($"{_function.Name}() missing required argument: '{declared.Name}'");
     }
 
     private ProgramError Mismatch() =>

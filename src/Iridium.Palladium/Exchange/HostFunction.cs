@@ -235,14 +235,14 @@ internal sealed class HostFunction(
         {
             object? copy = writer.Write(value, parameter.Type, parameter.Nullability, out Mismatch? found);
             return found is var (path, problem)
-                ? throw new ProgramError(ErrorKind.TypeError, $"{name}() argument '{parameter.Name}{path}' {problem}")
+                ? throw ProgramErrors.Type($"{name}() argument '{parameter.Name}{path}' {problem}")
                 : copy;
         }
         catch (InvalidCastException wrong)
         {
             // Report the path of a mismatch inside a list or object.
             string type = wrong.InnerException is JsonException { Path.Length: > 1 } mismatch
-                ? $"{Classes.Of(value).FullName} (at {ValueWriter.PathOf(mismatch)})"
+                ? $"{value.TypeName} (at {ValueWriter.PathOf(mismatch)})"
                 : Classes.Of(value).Name;
             throw Invalid(parameter, type);
         }

@@ -595,7 +595,7 @@ internal sealed class PythonCalls(
     private MissingFunctionException Missing(string function, Value found)
     {
         if (found.IsBound)
-            return new(function, $"'{function}' is a {Classes.Of(found).FullName} and cannot be called.");
+            return new(function, $"'{function}' is a {found.TypeName} and cannot be called.");
         string[] known = [.. Functions];
         string? near = Suggestion.For(function, known);
         string advice =

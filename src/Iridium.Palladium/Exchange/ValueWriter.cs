@@ -432,7 +432,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             DayObject day => TextOf(day),
             InstanceObject instance when !HasContent(instance) && walk.PublicText(instance) is { } text => text,
             HeapObject => throw new InvalidCastException(
-                $"A key that is a {Classes.Of(key).FullName} has no .NET equivalent: use a str or an int."
+                $"A key that is a {key.TypeName} has no .NET equivalent: use a str or an int."
             ),
             _ when key.IsNone => "null",
             _ when key.IsBoolean => key.Bits != 0 ? "true" : "false",
@@ -570,10 +570,9 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     private static string TextOf(DecimalObject number) => DecimalText.Of(Heap.Unlimited(), number);
 
     private static string TextOf(DayObject day) =>
-        day is DateTimeObject time ? IsoText.Of(time, 'T', "auto") : day.Text;
+        day is DateTimeObject time ? IsoText.Of(time, "T", "auto") : day.Text;
 
-    private static string Describe(Value value) =>
-        value.Ref is HeapObject ? $"A {Classes.Of(value).FullName}" : value.ToString();
+    private static string Describe(Value value) => value.Ref is HeapObject ? $"A {value.TypeName}" : value.ToString();
 
     private static string Name(Type type)
     {
@@ -585,7 +584,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
 
     private static InvalidCastException NotPlainData(Value value) =>
         new(
-            $"A {Classes.Of(value).FullName} cannot be copied out of the program: return numbers, strings, "
+            $"A {value.TypeName} cannot be copied out of the program: return numbers, strings, "
                 + $"lists, dicts or dataclasses."
         );
 }

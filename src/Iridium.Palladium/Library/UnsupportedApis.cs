@@ -72,14 +72,7 @@ internal static class UnsupportedApis
         while (reader.ReadLine()?.Split(' ') is [var owner, .. var members])
         {
             foreach (string member in members)
-            {
-                if (!all.TryGetValue(member, out List<string>? owners))
-                {
-                    owners = [];
-                    all[member] = owners;
-                }
-                owners.Add(owner);
-            }
+                all.GetOrAdd(member, _ => []).Add(owner);
         }
         return all;
     }

@@ -247,7 +247,7 @@ internal sealed class ValuePreview(ValueMachine machine, Func<InstanceObject, (s
         }
         string text = isWhole
             ? buffer.Written.ToString()
-            : $"<{Clipped(Classes.Of(value).IsBuiltIn ? Classes.Of(value).FullName : Classes.Of(value).Name)}>";
+            : $"<{Clipped(Classes.Of(value).IsBuiltIn ? value.TypeName : Classes.Of(value).Name)}>";
         if (value.String is null)
             text = text.Replace(" at 0x0>", ">", StringComparison.Ordinal);
         // Releasing the buffer is charged too, and must not fail.

@@ -83,8 +83,7 @@ internal sealed class Heap(Meter meter, int seed = 0)
 
     private void VisitSharedIdentities(IFieldVisitor fields)
     {
-        int count = _sharedIdentities?.Count ?? 0;
-        fields.Visit(ref count);
+        int count = fields.Visit(_sharedIdentities?.Count ?? 0);
         KeyValuePair<HeapObject, int>[] known = _sharedIdentities is null ? [] : [.. _sharedIdentities];
         for (int index = 0; index < count; index++)
         {

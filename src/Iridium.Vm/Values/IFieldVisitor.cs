@@ -54,6 +54,14 @@ internal interface IFieldVisitor
     /// <summary>Visits the first <paramref name="used"/> items of an array and preserves its length.</summary>
     void Visit(ref Value[] field, int used);
 
+    /// <summary>Visits a number that is no field of that type, such as an enum.</summary>
+    /// <returns>The number to store.</returns>
+    sealed int Visit(int number)
+    {
+        Visit(ref number);
+        return number;
+    }
+
     /// <summary>An array of integers, stored as its bytes.</summary>
     [ChargedByCaller("The size of the array, which is copied only for a snapshot.")]
     sealed void VisitNumbers<T>(ref T[] field)

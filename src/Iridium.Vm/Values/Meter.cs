@@ -247,7 +247,7 @@ internal sealed class Meter
         if (bytes is < 0 or >= LargeBytes)
         {
             if (bytes < 0 || bytes > _limit - _scratchBytes)
-                throw ProgramError.OutOfMemory();
+                throw ProgramErrors.Memory();
             _scratchBytes += bytes;
         }
         ChargeAllocation(bytes);

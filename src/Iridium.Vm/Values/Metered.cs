@@ -32,7 +32,7 @@ internal static class Metered
             if (bytes is >= 0 and < BulkBytes)
                 meter.Take(bytes);
             else if (!meter.TryTake(bytes))
-                throw ProgramError.OutOfMemory();
+                throw ProgramErrors.Memory();
         }
 
         /// <summary>

@@ -68,7 +68,7 @@ internal ref struct NativeCall
             ? new ProgramError(ErrorKind.OverflowError, "Python int too large to convert to C ssize_t")
             : new ProgramError(
                 ErrorKind.TypeError,
-                $"'{Classes.Of(this[index]).FullName}' object cannot be interpreted as an integer"
+                $"'{this[index].TypeName}' object cannot be interpreted as an integer"
             )
             {
                 Conversion = Machine.Members.FindMember(value, "__index__").IsBound ? (index, Classes.Int) : null,
@@ -87,7 +87,7 @@ internal ref struct NativeCall
         if (value.IsIntegral)
             return value.Bits;
         if (value.Ref is not BigIntegerObject big)
-            throw new ProgramError(ErrorKind.TypeError, $"must be real number, not {Classes.Of(this[index]).FullName}")
+            throw new ProgramError(ErrorKind.TypeError, $"must be real number, not {this[index].TypeName}")
             {
                 Conversion = Machine.Members.FindMember(value, "__float__").IsBound ? (index, Classes.Float) : null,
             };
@@ -115,6 +115,10 @@ internal ref struct NativeCall
 
     /// <summary>Completes the call with an exception: <c>return call.Raise(ErrorKind.ValueError, "…");</c></summary>
     public readonly Value Raise(ErrorKind kind, ErrorText message) => Machine.Raise(kind, message);
+
+    public readonly Value TypeError(ErrorText message) => Raise(ErrorKind.TypeError, message);
+
+    public readonly Value ValueError(ErrorText message) => Raise(ErrorKind.ValueError, message);
 
     public readonly Value Raise(ExceptionObject exception) => Machine.Raise(exception);
 
@@ -182,7 +186,7 @@ internal ref struct NativeCall
 
     /// <summary>How an error message names the type of an argument.</summary>
     [Bounded("It is the name of a class.")]
-    internal readonly string TypeNameAt(int index) => this[index].IsNone ? "None" : Classes.Of(this[index]).FullName;
+    internal readonly string TypeNameAt(int index) => this[index].IsNone ? "None" : this[index].TypeName;
 
     [Bounded("It quotes names that the library chooses, and that of a class.")]
     private readonly ProgramError Invalid(int index, string wanted)
@@ -194,7 +198,7 @@ internal ref struct NativeCall
             return new ProgramError(
                 ErrorKind.TypeError,
                 $"descriptor '{Function!.Name}' for '{Function.Owner}' objects "
-                    + $"doesn't apply to a '{Classes.Of(this[index]).FullName}' object"
+                    + $"doesn't apply to a '{this[index].TypeName}' object"
             );
         string which =
             Function is { Parameters: var parameters } && index >= parameters.PositionalOnly

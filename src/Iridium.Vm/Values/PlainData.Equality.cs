@@ -43,7 +43,7 @@ internal static partial class PlainData
         equal = false;
         if (OfSameLibraryType(left, right))
             using (heap.Meter.Nest(depth + 1))
-                return Unsafe.As<LibraryObject>(left.Ref!).TryEquals(heap, right, out equal);
+                return IsKnown(Unsafe.As<LibraryObject>(left.Ref!).IsEqual(heap, right), out equal);
         if (ComparesByProgram(left) || ComparesByProgram(right))
         {
             if (left.Ref is not InstanceObject first || right.Ref is not InstanceObject second)
@@ -121,9 +121,7 @@ internal static partial class PlainData
         }
         if (number.Sign < 0)
             result = -result;
-        return double.IsInfinity(result)
-            ? throw new ProgramError(ErrorKind.OverflowError, "int too large to convert to float")
-            : result;
+        return double.IsInfinity(result) ? throw ProgramErrors.Overflow("int too large to convert to float") : result;
     }
 
     internal static bool IsNumber(Value value) => value.IsIntegral || value.IsFloat || value.Ref is BigIntegerObject;
@@ -192,10 +190,10 @@ internal static partial class PlainData
                 return true;
             case (LibraryObject a, _):
                 using (heap.Meter.Nest(depth + 1))
-                    return a.TryEquals(heap, right, out equal);
+                    return IsKnown(a.IsEqual(heap, right), out equal);
             case (_, LibraryObject b):
                 using (heap.Meter.Nest(depth + 1))
-                    return b.TryEquals(heap, left, out equal);
+                    return IsKnown(b.IsEqual(heap, left), out equal);
             default:
                 return true;
         }
@@ -310,5 +308,13 @@ internal static partial class PlainData
         }
         equal = true;
         return true;
+    }
+
+    /// <summary>Unpacks the answer of a library object, which is null if it needs user code.</summary>
+    internal static bool IsKnown<T>(T? answer, out T value)
+        where T : struct
+    {
+        value = answer.GetValueOrDefault();
+        return answer.HasValue;
     }
 }

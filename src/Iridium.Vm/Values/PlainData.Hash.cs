@@ -147,7 +147,7 @@ internal static partial class PlainData
             case Hashing.UserDefined or Hashing.ByName:
                 return false;
             case Hashing.Unhashable:
-                return depth == 0 ? false : throw new ProgramError(ErrorKind.TypeError, DescribeUnhashable(item));
+                return depth == 0 ? false : throw ProgramErrors.Type(DescribeUnhashable(item));
         }
         switch (item)
         {
@@ -164,7 +164,7 @@ internal static partial class PlainData
             case SetObject set:
                 return TryHashSet(heap, set, seed, depth, out hash);
             case DictViewObject view when view.Class != DictViewObject.Values:
-                throw new ProgramError(ErrorKind.TypeError, $"unhashable type: '{view.Class.Name}'");
+                throw ProgramErrors.Type($"unhashable type: '{view.Class.Name}'");
             case ComplexObject complex:
                 hash = HashFloat(complex.Number.Real) + 1_000_003 * HashFloat(complex.Number.Imaginary);
                 return true;
@@ -193,7 +193,7 @@ internal static partial class PlainData
                 return TryHash(heap, instance.Payload, seed, depth + 1, out hash);
             case LibraryObject library:
                 using (heap.Meter.Nest(depth + 1))
-                    return library.TryHash(heap, seed, out hash);
+                    return IsKnown(library.Hash(heap, seed), out hash);
             default:
                 hash = HashIdentity(heap, item);
                 return true;

@@ -40,8 +40,7 @@ internal static partial class PlainData
             && left.Ref.GetType() == right.Ref?.GetType();
 
     public static ErrorText DescribeUnordered(Value left, Value right, string comparison) =>
-        $"'{comparison}' not supported between instances of "
-        + $"'{Classes.Of(left).FullName}' and '{Classes.Of(right).FullName}'";
+        $"'{comparison}' not supported between instances of " + $"'{left.TypeName}' and '{right.TypeName}'";
 
     private const int Undecided = HeapObject.Unordered;
 

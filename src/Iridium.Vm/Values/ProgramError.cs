@@ -14,9 +14,6 @@ internal sealed class ProgramError : Exception
     internal ProgramError(ErrorKind kind, ErrorText message)
         : this(new ExceptionObject(Classes.Of(kind), message.ToString())) { }
 
-    /// <inheritdoc cref="ExceptionObject.OutOfMemory"/>
-    internal static ProgramError OutOfMemory() => new(ExceptionObject.OutOfMemory());
-
     /// <summary>The exception that the program sees.</summary>
     internal ExceptionObject Raised { get; }
 

@@ -80,6 +80,10 @@ internal readonly struct Value
     /// <summary>The value as a float. Valid only if <see cref="IsFloat"/> is true.</summary>
     public double Float => BitConverter.Int64BitsToDouble(Bits);
 
+    /// <summary>How an error message names the value's type.</summary>
+    [Bounded("It is the name of a class.")]
+    public string TypeName => Classes.Of(this).FullName;
+
     /// <summary>The string if the value's type is exactly <c>str</c>; otherwise null.</summary>
     public string? String => Ref as string;
 

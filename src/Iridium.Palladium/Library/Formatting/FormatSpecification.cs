@@ -1,4 +1,5 @@
 using System.Globalization;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Formatting;
 

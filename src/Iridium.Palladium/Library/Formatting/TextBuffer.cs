@@ -171,7 +171,7 @@ internal struct TextBuffer(Heap heap)
     private void Grow(long more)
     {
         if (more > ValueMachine.MaxStringLength - Length)
-            throw ProgramError.OutOfMemory();
+            throw ProgramErrors.Memory();
         char[] outgrown = _units;
         heap.Meter.Scan<char>(Length);
         heap.Meter.Grow(ref _units, CapacityFor(Length + more));

@@ -76,23 +76,21 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
         fields.Visit(ref _arguments);
     }
 
-    public override bool TryHash(Heap heap, int seed, out long hash)
+    public override long? Hash(Heap heap, int seed)
     {
         // If hashing the arguments needs user code, hash only the origin.
-        if (!PlainData.TryHash(heap, _arguments!, seed, out hash))
+        if (!PlainData.TryHash(heap, _arguments!, seed, out long hash))
             hash = 0;
-        hash = hash * 31 + (_origin.Ref is HeapObject origin ? PlainData.HashIdentity(heap, origin) : 0);
-        return true;
+        return hash * 31 + (_origin.Ref is HeapObject origin ? PlainData.HashIdentity(heap, origin) : 0);
     }
 
-    public override bool TryEquals(Heap heap, Value other, out bool equal)
-    {
-        equal = false;
-        return other.Ref is not GenericAlias alias
-            || !ReferenceEquals(alias._origin.Ref, _origin.Ref)
-            || alias.Class == Starred != (Class == Starred)
-            || PlainData.TryEquals(heap, alias._arguments!, _arguments!, out equal);
-    }
+    public override bool? IsEqual(Heap heap, Value other) =>
+        other.Ref is not GenericAlias alias
+        || !ReferenceEquals(alias._origin.Ref, _origin.Ref)
+        || alias.Class == Starred != (Class == Starred)
+            ? false
+        : PlainData.TryEquals(heap, alias._arguments!, _arguments!, out bool equal) ? equal
+        : null;
 
     public void AddParts(Parts parts)
     {

@@ -18,11 +18,12 @@ internal sealed class MappingProxy(DictObject dict) : LibraryObject(Type), IComp
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _dict);
 
-    public override bool TryHash(Heap heap, int seed, out long hash) =>
-        throw ProgramErrors.Type("unhashable type: 'mappingproxy'");
+    public override long? Hash(Heap heap, int seed) => throw ProgramErrors.Type("unhashable type: 'mappingproxy'");
 
-    public override bool TryEquals(Heap heap, Value other, out bool equal) =>
-        PlainData.TryEquals(heap, _dict!, other.Ref is MappingProxy proxy ? proxy._dict! : other, out equal);
+    public override bool? IsEqual(Heap heap, Value other) =>
+        PlainData.TryEquals(heap, _dict!, other.Ref is MappingProxy proxy ? proxy._dict! : other, out bool equal)
+            ? equal
+            : null;
 
     public void AddParts(Parts parts) => parts.Add("mappingproxy(").Add(_dict!).Add(")");
 

@@ -71,40 +71,39 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _types);
 
-    public override bool TryHash(Heap heap, int seed, out long hash)
+    public override long? Hash(Heap heap, int seed)
     {
         // Hash like a frozenset, to match an equal typing.Union.
         var all = new CompoundHash(_types!.Count, isOrdered: false);
         heap.Meter.Work(_types.Count / 4);
         foreach (Value type in _types.Items)
         {
-            if (!PlainData.TryHash(heap, type, seed, out hash))
-                return false;
+            if (!PlainData.TryHash(heap, type, seed, out long hash))
+                return null;
             all.Add(hash);
         }
-        hash = all.Finish();
-        return true;
+        return all.Finish();
     }
 
     /// <summary>The order does not matter.</summary>
-    public override bool TryEquals(Heap heap, Value other, out bool equal)
+    public override bool? IsEqual(Heap heap, Value other)
     {
-        equal = other.Ref is UnionType union && union._types!.Count == _types!.Count;
-        if (!equal)
-            return true;
-        foreach (Value type in _types!.Items)
+        if (other.Ref is not UnionType union || union._types!.Count != _types!.Count)
+            return false;
+        bool equal = true;
+        foreach (Value type in _types.Items)
         {
             heap.Meter.Work(_types.Count);
             bool found = false;
-            foreach (Value candidate in ((UnionType)other.Ref!)._types!.Items)
+            foreach (Value candidate in union._types.Items)
             {
                 if (!PlainData.TryEquals(heap, type, candidate, out bool same))
-                    return false;
+                    return null;
                 found |= same;
             }
             equal &= found;
         }
-        return true;
+        return equal;
     }
 
     public void AddParts(Parts parts)

@@ -28,7 +28,7 @@ internal sealed class ClassFactory(ValueMachine machine)
         heap.Meter.Work(FuelPerClass);
         CheckName(name);
         if (bases.Count > MaxBases)
-            throw Invalid($"a class can have at most {MaxBases} bases");
+            throw ProgramErrors.Type($"a class can have at most {MaxBases} bases");
         if (IsNestedTooDeeply(metaclass))
             throw new ProgramError(ErrorKind.RecursionError, "metaclasses are nested too deeply");
         var parents = new ClassObject[Math.Max(1, bases.Count)];
@@ -36,7 +36,7 @@ internal sealed class ClassFactory(ValueMachine machine)
         for (int index = 0; index < bases.Count; index++)
             parents[index] =
                 bases[index].Ref as ClassObject
-                ?? throw Invalid(
+                ?? throw ProgramErrors.Type(
                     machine.Members.FindMember(bases[index], "__mro_entries__").IsBound
                         ? "type() doesn't support MRO entry resolution; use types.new_class()"
                         : "bases must be types"
@@ -44,12 +44,12 @@ internal sealed class ClassFactory(ValueMachine machine)
         foreach (ClassObject parent in parents)
         {
             if (IsFinal(parent))
-                throw Invalid($"type '{parent.FullName}' is not an acceptable base type");
+                throw ProgramErrors.Type($"type '{parent.FullName}' is not an acceptable base type");
             if (!metaclass.IsSubclassOf(parent.Class) && parent.Class.IsSubclassOf(metaclass))
                 metaclass = parent.Class;
         }
         if (!Array.TrueForAll(parents, parent => metaclass.IsSubclassOf(parent.Class)))
-            throw Invalid(
+            throw ProgramErrors.Type(
                 "metaclass conflict: the metaclass of a derived class must be a (non-strict) subclass of the "
                     + "metaclasses of all its bases"
             );
@@ -79,10 +79,10 @@ internal sealed class ClassFactory(ValueMachine machine)
         if (members.Contains("__eq__") && !members.Contains("__hash__"))
             members.Set(heap, "__hash__", Value.None);
         if (members.Get("__qualname__") is { IsBound: true } given && PlainData.Unwrap(given).String is null)
-            throw Invalid($"type __qualname__ must be a str, not {Classes.Of(given).FullName}");
-        ClassObject[] order = Linearize(name, parents);
+            throw ProgramErrors.Type($"type __qualname__ must be a str, not {given.TypeName}");
+        ClassObject[] order = Linearize(parents);
         if (order.Length > MaxAncestors)
-            throw Invalid($"a class can have at most {MaxAncestors} ancestors");
+            throw ProgramErrors.Type($"a class can have at most {MaxAncestors} ancestors");
         var made = new ClassObject(metaclass, name, parents, order, members)
         {
             Slots = FindSlots(name, order, members),
@@ -104,7 +104,7 @@ internal sealed class ClassFactory(ValueMachine machine)
     public static string CheckName(string name) =>
         name.Length <= MaxNameLength
             ? name
-            : throw new ProgramError(ErrorKind.ValueError, $"a class name can have at most {MaxNameLength} characters");
+            : throw ProgramErrors.Value($"a class name can have at most {MaxNameLength} characters");
 
     public static bool IsNestedTooDeeply(ClassObject metaclass)
     {
@@ -152,7 +152,7 @@ internal sealed class ClassFactory(ValueMachine machine)
         for (int index = 0; index < parents.Length; index++)
         {
             if (Array.IndexOf(parents, parents[index], index + 1) >= 0)
-                throw Invalid($"duplicate base class {parents[index].Name}");
+                throw ProgramErrors.Type($"duplicate base class {parents[index].Name}");
             layout = MoreDerived(layout, parents[index].Layout);
             slots = MoreDerived(slots, Array.Find(parents[index].Mro, AddsSlots) ?? parents[index].Layout);
         }
@@ -160,7 +160,7 @@ internal sealed class ClassFactory(ValueMachine machine)
         static ClassObject MoreDerived(ClassObject first, ClassObject second) =>
             second.IsSubclassOf(first) ? second
             : first.IsSubclassOf(second) ? first
-            : throw Invalid("multiple bases have instance lay-out conflict");
+            : throw ProgramErrors.Type("multiple bases have instance lay-out conflict");
     }
 
     private static bool AddsSlots(ClassObject type) =>
@@ -180,7 +180,7 @@ internal sealed class ClassFactory(ValueMachine machine)
 
     /// <summary>Computes the method resolution order by C3 linearization.</summary>
     [ChargedByCaller("The square of the number of inherited classes.")]
-    private static ClassObject[] Linearize(string name, ClassObject[] parents)
+    private static ClassObject[] Linearize(ClassObject[] parents)
     {
         if (parents is [var only])
             return only.Mro;
@@ -195,7 +195,7 @@ internal sealed class ClassFactory(ValueMachine machine)
                 .Select(order => order[0])
                 .FirstOrDefault(first => !orders.Exists(order => order.IndexOf(first, 1) > 0));
             if (next is null)
-                throw Invalid(
+                throw ProgramErrors.Type(
                     $"Cannot create a consistent method resolution order (MRO) for bases {string.Join(", ",
                     parents.Select(parent => parent.Name))}"
                 );
@@ -222,21 +222,21 @@ internal sealed class ClassFactory(ValueMachine machine)
             slots.Ref is string
                 ? [slots]
                 : Iteration.TryCollect(machine, slots)
-                    ?? throw Invalid($"__slots__ must be a tuple or list of names, not '{Classes.Of(slots).FullName}'");
+                    ?? throw ProgramErrors.Type($"__slots__ must be a tuple or list of names, not '{slots.TypeName}'");
         foreach (Value slot in given)
         {
             string name = slot.String
-                ?? throw Invalid($"__slots__ items must be strings, not '{Classes.Of(slot).FullName}'");
+                ?? throw ProgramErrors.Type($"__slots__ items must be strings, not '{slot.TypeName}'");
             CheckSlotLength(name);
             if (name is "" or [>= '0' and <= '9', ..] || name.AsSpan().ContainsAny(" ,.-\0"))
-                throw Invalid("__slots__ must be identifiers");
+                throw ProgramErrors.Type("__slots__ must be identifiers");
             if (name != "__dict__" && hasFixedLayout)
-                throw Invalid($"nonempty __slots__ not supported for subtype of '{order[0].Name}'");
+                throw ProgramErrors.Type($"nonempty __slots__ not supported for subtype of '{order[0].Name}'");
             // A class with __eq__ has been given a __hash__ of None, which its slot replaces.
             if (name == "__hash__" && members.Get(name).IsNone)
                 members.RemoveAt(machine.Meter, members.Find(name));
             if (members.Contains(name) && name != "__doc__")
-                throw new ProgramError(ErrorKind.ValueError, $"'{name}' in __slots__ conflicts with class variable");
+                throw ProgramErrors.Value($"'{name}' in __slots__ conflicts with class variable");
             if (name.StartsWith("__", StringComparison.Ordinal) && !name.EndsWith("__", StringComparison.Ordinal))
             {
                 machine.Meter.Take(ValueMachine.StringBytes(type.Length + name.Length));
@@ -254,7 +254,7 @@ internal sealed class ClassFactory(ValueMachine machine)
     private static void CheckSlotLength(string name)
     {
         if (name.Length > MemberObject.MaxNameLength)
-            throw Invalid($"a name in __slots__ can have at most {MemberObject.MaxNameLength} characters");
+            throw ProgramErrors.Type($"a name in __slots__ can have at most {MemberObject.MaxNameLength} characters");
     }
 
     [Bounded("It charges for the hash, and for the entry if there is a new one.")]
@@ -264,6 +264,4 @@ internal sealed class ClassFactory(ValueMachine machine)
         if (names.Add(name))
             machine.Meter.Take(HashTable.EntryBytes);
     }
-
-    private static ProgramError Invalid(ErrorText message) => new(ErrorKind.TypeError, message);
 }

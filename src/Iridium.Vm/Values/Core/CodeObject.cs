@@ -64,17 +64,9 @@ internal sealed class CodeObject : LibraryObject
         fields.Visit(ref _name);
     }
 
-    public override bool TryHash(Heap heap, int seed, out long hash)
-    {
-        hash = _body.Number - (_body.Code.Unit?.Place.Functions.Start ?? 0);
-        return true;
-    }
+    public override long? Hash(Heap heap, int seed) => _body.Number - (_body.Code.Unit?.Place.Functions.Start ?? 0);
 
-    public override bool TryEquals(Heap heap, Value other, out bool equal)
-    {
-        equal = other.Ref is CodeObject code && code._body == _body;
-        return true;
-    }
+    public override bool? IsEqual(Heap heap, Value other) => other.Ref is CodeObject code && code._body == _body;
 
     /// <summary>
     /// The image records only the lines of statements, and the <c>def</c> and its decorators precede them.

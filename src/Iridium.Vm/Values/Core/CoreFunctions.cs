@@ -46,10 +46,7 @@ internal static class CoreFunctions
     internal static string NameAt(ref NativeCall call)
     {
         string name = PlainData.Unwrap(call[1]).String
-            ?? throw new ProgramError(
-                ErrorKind.TypeError,
-                $"attribute name must be string, not '{Classes.Of(call[1]).FullName}'"
-            );
+            ?? throw ProgramErrors.Type($"attribute name must be string, not '{call[1].TypeName}'");
         call.Work(name.Length / 16);
         return name;
     }
@@ -113,27 +110,27 @@ internal static class CoreFunctions
             return isInstance;
         return call.Machine.Members.FindMember(wanted, "__instancecheck__") is { IsBound: true } check
             ? call.Defer("truth_of_call", check, wanted, call[0])
-            : call.Raise(ErrorKind.TypeError, "isinstance() arg 2 must be a type, a tuple of types, or a union");
+            : call.TypeError("isinstance() arg 2 must be a type, a tuple of types, or a union");
     }
 
     private static Value IsSubclass(ref NativeCall call)
     {
         var type = call[0].Ref as ClassObject;
         if (type is null && call[1].Ref is not InstanceObject)
-            return call.Raise(ErrorKind.TypeError, "issubclass() arg 1 must be a class");
+            return call.TypeError("issubclass() arg 1 must be a class");
         if (call[1].Ref is TupleObject)
             return call.Defer("is_subclass_of_any", call[0], call[1]);
         if (call[1].Ref is ClassObject { Class: var meta } wanted && meta == Classes.Type)
             return type!.IsSubclassOf(wanted);
         return call.Machine.Members.FindMember(call[1], "__subclasscheck__") is { IsBound: true } check
             ? call.Defer("truth_of_call", check, call[1], call[0])
-            : call.Raise(ErrorKind.TypeError, "issubclass() arg 2 must be a class, a tuple of classes, or a union");
+            : call.TypeError("issubclass() arg 2 must be a class, a tuple of classes, or a union");
     }
 
     private static Value Iterate(ref NativeCall call)
     {
         if (call.Has(1) && !call.Machine.Introspection.IsCallable(call[0]))
-            return call.Raise(ErrorKind.TypeError, "iter(v, w): v must be callable");
+            return call.TypeError("iter(v, w): v must be callable");
         if (call.Has(1))
             return call.Defer("iterate_calls", call[0], call[1]);
         Value iterator = Iteration.TryIterate(call.Machine, call[0]);
@@ -155,7 +152,7 @@ internal static class CoreFunctions
     private static Value Next(ref NativeCall call)
     {
         if (call[0].Ref is GeneratorObject { IsCoroutine: true } or GeneratorObject { IsAsynchronous: true })
-            return call.Raise(ErrorKind.TypeError, $"'{Classes.Of(call[0]).Name}' object is not an iterator");
+            return call.TypeError($"'{Classes.Of(call[0]).Name}' object is not an iterator");
         if (call[0].Ref is GeneratorObject { Identity: GeneratorObject.Anonymous })
             return call.Defer("next_and_close", call[0]);
         if (call[0].Ref is GeneratorObject generator)
@@ -176,7 +173,7 @@ internal static class CoreFunctions
         if (PlainData.TryHash(call.Heap, call[0], call.Heap.Seed, out long hash))
             return hash;
         if (call[0].Object is { Class.Hashing: Hashing.Unhashable } item)
-            return call.Raise(ErrorKind.TypeError, PlainData.DescribeUnhashable(item));
+            return call.TypeError(PlainData.DescribeUnhashable(item));
         if (call[0].Object is not { Class.Hashing: Hashing.UserDefined or Hashing.ByName })
             return call.Defer("hash_items", call[0]);
         return call.Defer("hash_by_program", call.Machine.Members.FindMember(call[0], "__hash__"), call[0]);
@@ -185,7 +182,7 @@ internal static class CoreFunctions
     private static Value Globals(ref NativeCall call) =>
         AsMapping(ref call, call.Machine.Introspection.NamespaceOf(call.Machine.Stack.Depth));
 
-    private static Value AsMapping(ref NativeCall call, Value space) =>
+    public static Value AsMapping(ref NativeCall call, Value space) =>
         space.Ref is ModuleObject ? call.Machine.Attributes.GetAttribute(space, "__dict__") : space;
 
     private static Value Locals(ref NativeCall call) =>
@@ -211,7 +208,7 @@ internal static class CoreFunctions
         Value found = call.Machine.Attributes.FindAttribute(call[0], "__dict__");
         return found.IsBound || call.Machine.Outcome != NativeOutcome.Nothing
             ? found
-            : call.Raise(ErrorKind.TypeError, "vars() argument must have __dict__ attribute");
+            : call.TypeError("vars() argument must have __dict__ attribute");
     }
 
     private static Value Names(ref NativeCall call)

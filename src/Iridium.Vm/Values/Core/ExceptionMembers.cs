@@ -82,6 +82,21 @@ internal static class ExceptionMembers
 
     public static MemberTable SystemExitTable { get; } = Details(("code", 0));
 
+    /// <summary>
+    /// The <c>__new__</c> of an exception type with a native <c>__init__</c>, which the machine would call only for a
+    /// user-defined subclass.
+    /// </summary>
+    public static Value Construct(ref NativeCall call)
+    {
+        ClassObject type = call.Object<ClassObject>(0);
+        var error = new ExceptionObject(type) { Arguments = call.Object<TupleObject>(1) };
+        if (!type.IsBuiltIn)
+            return error;
+        Value[] arguments = call.Meter.Concat<Value>([error], error.Arguments.Items);
+        Value initializer = call.Machine.Members.FindMember(type, "__init__");
+        return call.Machine.Continuation.CallWith(initializer, call.Object<DictObject>(2), arguments);
+    }
+
     private static ExceptionObject Self(ref NativeCall call) => call.Object<ExceptionObject>(0);
 
     /// <summary>Defines attributes that default to one of the arguments, or to None.</summary>
@@ -172,11 +187,8 @@ internal static class ExceptionMembers
                 || call.Machine.Members.FindMember(type, name).Ref is not PropertyObject
             )
                 throw call.Machine.Members.FindMember(type, "name").Ref is PropertyObject
-                    ? new ProgramError(
-                        ErrorKind.TypeError,
-                        $"{type.Name}() got an unexpected keyword argument '{name}'"
-                    )
-                    : new ProgramError(ErrorKind.TypeError, $"{type.Name}() takes no keyword arguments");
+                    ? ProgramErrors.Type($"{type.Name}() got an unexpected keyword argument '{name}'")
+                    : ProgramErrors.Type($"{type.Name}() takes no keyword arguments");
             call.Machine.With(exception, name, named.ItemAt(index));
         }
     }
@@ -193,10 +205,7 @@ internal static class ExceptionMembers
         {
             ClassObject given = arguments[index].Ref is ByteArrayObject ? Classes.Bytes : Classes.Of(arguments[index]);
             if (!given.IsSubclassOf(wanted[index]))
-                throw new ProgramError(
-                    ErrorKind.TypeError,
-                    $"argument {index + 1} must be {wanted[index].Name}, not {given.Name}"
-                );
+                throw ProgramErrors.Type($"argument {index + 1} must be {wanted[index].Name}, not {given.Name}");
         }
     }
 
@@ -206,7 +215,7 @@ internal static class ExceptionMembers
     private static Value SetTraceback(ref NativeCall call)
     {
         if (!call[1].IsNone && call[1].Ref is not TracebackObject)
-            return call.Raise(ErrorKind.TypeError, "__traceback__ must be a traceback or None");
+            return call.TypeError("__traceback__ must be a traceback or None");
         List<TracebackEntry>? given = (call[1].Ref as TracebackObject)?.Exception.Traceback;
         call.Meter.Take(ExceptionObject.EntryBytes * (given?.Count ?? 0));
         call.Work((given?.Count ?? 0) / 8);
@@ -231,7 +240,7 @@ internal static class ExceptionMembers
     {
         Value[]? items = Iteration.TryCollect(call.Machine, call[1]);
         if (items is null)
-            return call.Raise(ErrorKind.TypeError, "args must be a tuple");
+            return call.TypeError("args must be a tuple");
         call.Meter.Take(TupleObject.BytesFor(items.Length));
         Self(ref call).Arguments = new TupleObject(items);
         return Value.None;
@@ -240,7 +249,7 @@ internal static class ExceptionMembers
     private static Value SetCause(ref NativeCall call)
     {
         if (!call[1].IsNone && call[1].Ref is not ExceptionObject)
-            return call.Raise(ErrorKind.TypeError, "exception cause must be None or derive from BaseException");
+            return call.TypeError("exception cause must be None or derive from BaseException");
         Self(ref call).Cause = call[1].Ref as ExceptionObject;
         Self(ref call).SuppressContext = true;
         return Value.None;
@@ -249,7 +258,7 @@ internal static class ExceptionMembers
     private static Value SetContext(ref NativeCall call)
     {
         if (!call[1].IsNone && call[1].Ref is not ExceptionObject)
-            return call.Raise(ErrorKind.TypeError, "exception context must be None or derive from BaseException");
+            return call.TypeError("exception context must be None or derive from BaseException");
         Self(ref call).Context = call[1].Ref as ExceptionObject;
         return Value.None;
     }
@@ -257,10 +266,10 @@ internal static class ExceptionMembers
     private static Value AddNote(ref NativeCall call)
     {
         if (call[1].String is null)
-            return call.Raise(ErrorKind.TypeError, $"note must be a str, not '{Classes.Of(call[1]).FullName}'");
+            return call.TypeError($"note must be a str, not '{call[1].TypeName}'");
         DictObject attributes = call.Machine.Attributes.AttributesOf(Self(ref call));
         if (attributes.Get("__notes__").Ref is not (null or ListObject))
-            return call.Raise(ErrorKind.TypeError, "Cannot add note: __notes__ is not a list");
+            return call.TypeError("Cannot add note: __notes__ is not a list");
         if (attributes.Get("__notes__").Ref is not ListObject notes)
             attributes.Set(call.Heap, "__notes__", notes = new ListObject(call.Meter));
         notes.Add(call.Heap, call.String(1));

@@ -24,7 +24,7 @@ internal static class FunctionMembers
                 static (ref call) =>
                 {
                     if (!call[1].IsNone && call[1].Ref is not TupleObject)
-                        return call.Raise(ErrorKind.TypeError, "__defaults__ must be set to a tuple object");
+                        return call.TypeError("__defaults__ must be set to a tuple object");
                     Self(ref call).Defaults = call[1].Ref as TupleObject ?? TupleObject.Empty;
                     return Value.None;
                 }
@@ -42,23 +42,11 @@ internal static class FunctionMembers
             { "__globals__", Globals },
             { "__code__", static (ref call) => new CodeObject(Self(ref call).Body), SetCode },
             { "__new__", "cls, code, globals, name=None, argdefs=None, closure=None, kwdefaults=None", New },
-            {
-                "__annotations__",
-                Annotations,
-                static (ref call) =>
-                {
-                    Self(ref call).Annotate = call[1];
-                    return Value.None;
-                }
-            },
+            { "__annotations__", Annotations, SetAnnotate },
             {
                 "__annotate__",
                 static (ref call) => Self(ref call).Annotate is { IsBound: true } annotate ? annotate : Value.None,
-                static (ref call) =>
-                {
-                    Self(ref call).Annotate = call[1];
-                    return Value.None;
-                }
+                SetAnnotate
             },
             {
                 "__type_params__",
@@ -67,7 +55,7 @@ internal static class FunctionMembers
                 static (ref call) =>
                     call[1].Ref is TupleObject
                         ? Keep(ref call, "__type_params__")
-                        : call.Raise(ErrorKind.TypeError, "__type_params__ must be set to a tuple")
+                        : call.TypeError("__type_params__ must be set to a tuple")
             },
             { "__parameters__", Parameters },
             { "__get__", "self, instance, owner=None, /", Get },
@@ -92,7 +80,7 @@ internal static class FunctionMembers
                 static (ref call) =>
                     call.Object<CellObject>(0).Content is { IsBound: true } content
                         ? content
-                        : call.Raise(ErrorKind.ValueError, "Cell is empty"),
+                        : call.ValueError("Cell is empty"),
                 static (ref call) => call.Object<CellObject>(0).Content = call[1]
             },
         };
@@ -106,7 +94,7 @@ internal static class FunctionMembers
                 static (ref call) =>
                     call.Machine.Introspection.IsCallable(call[1])
                         ? new BoundMethod(call[1], call[2])
-                        : call.Raise(ErrorKind.TypeError, "first argument must be callable")
+                        : call.TypeError("first argument must be callable")
             },
             { "__call__", "self, /, *args, **kwargs", Call },
             { "__func__", static (ref call) => call.Object<BoundMethod>(0).Function },
@@ -198,6 +186,12 @@ internal static class FunctionMembers
 
     private static Value Done(string set) => Value.None;
 
+    private static Value SetAnnotate(ref NativeCall call)
+    {
+        Self(ref call).Annotate = call[1];
+        return Value.None;
+    }
+
     private static Value Keep(ref NativeCall call, string name)
     {
         (Self(ref call).Details ??= new DictObject(call.Heap)).Set(call.Heap, name, call[1]);
@@ -230,8 +224,7 @@ internal static class FunctionMembers
         FunctionObject function = Self(ref call);
         if (call.Machine.Program.Modules[function.Code.Module].IsLibrary)
             return new DictObject(call.Heap);
-        Value space = NamespaceOf(call.Machine, function);
-        return space.Ref is ModuleObject ? call.Machine.Attributes.GetAttribute(space, "__dict__") : space;
+        return CoreFunctions.AsMapping(ref call, NamespaceOf(call.Machine, function));
     }
 
     private static Value Documentation(ref NativeCall call)
@@ -308,7 +301,7 @@ internal static class FunctionMembers
         var method = call.Object<BoundMethod>(0);
         if (method.Function.Ref is NativeFunction native)
             return call.NewString(
-                $"<built-in method {native.Name} of {Classes.Of(method.Self).FullName} object at "
+                $"<built-in method {native.Name} of {method.Self.TypeName} object at "
                     + $"0x{call.Machine.Introspection.IdentityOf(method.Self):x}>"
             );
         string name = method.Function.Ref is FunctionObject function ? function.QualifiedName : "?";
@@ -320,13 +313,12 @@ internal static class FunctionMembers
         FunctionBody body = call.Object<CodeObject>(1).Body;
         ReadOnlySpan<Value> closure = call[5].IsNone ? [] : call.Object<TupleObject>(5).Items;
         if (call[2].Ref is not DictObject || closure.Length > byte.MaxValue)
-            return call.Raise(ErrorKind.TypeError, "function() needs a dict of globals and at most 255 cells");
+            return call.TypeError("function() needs a dict of globals and at most 255 cells");
         CellObject[] cells = call.Meter.NewArray<CellObject>(closure.Length);
         call.Meter.Loop(closure.Length);
         for (int index = 0; index < cells.Length; index++)
             cells[index] =
-                closure[index].Ref as CellObject
-                ?? throw new ProgramError(ErrorKind.TypeError, "arg 5 (closure) expected cell");
+                closure[index].Ref as CellObject ?? throw ProgramErrors.Type("arg 5 (closure) expected cell");
         return new FunctionObject(body, CellsFor(call.Machine, body, call[2], cells))
         {
             Name = call[3].IsNone ? body.Code.Name : call.String(3),
@@ -339,9 +331,9 @@ internal static class FunctionMembers
     {
         FunctionObject function = Self(ref call);
         if (call[1].Ref is not CodeObject { Body: var body })
-            return call.Raise(ErrorKind.TypeError, "__code__ must be set to a code object");
+            return call.TypeError("__code__ must be set to a code object");
         if (call.Machine.Program.Modules[function.Code.Module].IsLibrary)
-            return call.Raise(ErrorKind.TypeError, "the code of the library's functions cannot be changed");
+            return call.TypeError("the code of the library's functions cannot be changed");
         CellObject[] cells = CellsFor(call.Machine, body, NamespaceOf(call.Machine, function), ClosureOf(function));
         // These come from the code until they are set, and must not change with it.
         function.Details ??= new DictObject(call.Heap);
@@ -361,16 +353,10 @@ internal static class FunctionMembers
         // A module's code has its variables in slots, and the VM trusts the library's code.
         bool fits = code.FindsGlobalsByName || (Namespaces.Unwrap(space).Ref as ModuleObject)?.Number == code.Module;
         if (!fits || code.Kind >= FunctionKind.ClassBody || machine.Program.Modules[code.Module].IsLibrary)
-            throw new ProgramError(
-                ErrorKind.TypeError,
-                "only the code of a function from compile() can run with other globals"
-            );
+            throw ProgramErrors.Type("only the code of a function from compile() can run with other globals");
         int free = code.Captures.Length - (code.FindsGlobalsByName ? 1 : 0);
         if (closure.Length != free)
-            throw new ProgramError(
-                ErrorKind.ValueError,
-                $"{code.Name} requires closure of length {free}, not {closure.Length}"
-            );
+            throw ProgramErrors.Value($"{code.Name} requires closure of length {free}, not {closure.Length}");
         machine.Meter.Take(ValueMachine.IteratorBytes + 8 * code.Captures.Length);
         return code.FindsGlobalsByName ? [new CellObject(space), .. closure] : closure;
     }

@@ -107,9 +107,9 @@ internal static class GeneratorMembers
     internal static ExceptionObject ToRaise(ref NativeCall call)
     {
         if (!call[3].IsNone && call[3].Ref is not TracebackObject)
-            throw new ProgramError(ErrorKind.TypeError, "throw() third argument must be a traceback object");
+            throw ProgramErrors.Type("throw() third argument must be a traceback object");
         if (call[1].Ref is ExceptionObject && !call[2].IsNone)
-            throw new ProgramError(ErrorKind.TypeError, "instance exception may not have a separate value");
+            throw ProgramErrors.Type("instance exception may not have a separate value");
         Value what = call[1];
         if (what.Ref is ClassObject type && type.IsSubclassOf(Classes.Of(ErrorKind.BaseException)))
         {
@@ -119,9 +119,8 @@ internal static class GeneratorMembers
                 : new ExceptionObject(type, ArgumentsOf(call[2]).Items);
         }
         return what.Ref as ExceptionObject
-            ?? throw new ProgramError(
-                ErrorKind.TypeError,
-                $"exceptions must be classes or instances deriving from BaseException, not {Classes.Of(what).FullName}"
+            ?? throw ProgramErrors.Type(
+                $"exceptions must be classes or instances deriving from BaseException, not {what.TypeName}"
             );
     }
 

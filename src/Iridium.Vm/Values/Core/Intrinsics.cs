@@ -95,7 +95,7 @@ internal static class Intrinsics
     private static HashTable OwnTable(ref NativeCall call) =>
         Table(ref call) is { Mark: not HeapObject.Shared } table
             ? table
-            : throw new ProgramError(ErrorKind.TypeError, "a constant cannot be changed");
+            : throw ProgramErrors.Type("a constant cannot be changed");
 
     /// <summary>The comparison might have removed the key that was found.</summary>
     private static int EntryAt(ref NativeCall call) =>
@@ -163,7 +163,7 @@ internal static class Intrinsics
         {
             { IsIntegral: true } small => small.Bits == -1 ? -2 : small.Bits,
             { Ref: BigIntegerObject } big when PlainData.TryHash(heap, big, heap.Seed, out long hash) => hash,
-            _ => throw new ProgramError(ErrorKind.TypeError, "__hash__ method should return an integer"),
+            _ => throw ProgramErrors.Type("__hash__ method should return an integer"),
         };
 
     private static Value CombineHashes(ref NativeCall call)

@@ -19,9 +19,9 @@ internal static class ModuleMembers
     {
         ClassObject type = call.Object<ClassObject>(0);
         if (type.IsBuiltIn && !call.Has(1))
-            return call.Raise(ErrorKind.TypeError, "module() missing required argument 'name' (pos 1)");
+            return call.TypeError("module() missing required argument 'name' (pos 1)");
         if (type.IsBuiltIn && call.Object<TupleObject>(3).Count + call.Object<DictObject>(4).Count > 0)
-            return call.Raise(ErrorKind.TypeError, "module() takes at most 2 arguments: name and doc");
+            return call.TypeError("module() takes at most 2 arguments: name and doc");
         var module = new ModuleObject("?", ModuleObject.Dynamic)
         {
             Shape = new Shape(type),
@@ -44,10 +44,7 @@ internal static class ModuleMembers
         // Error messages quote the name before anything is charged for them.
         module.Name = call.String(1) is { Length: <= MaxNameLength } name
             ? name
-            : throw new ProgramError(
-                ErrorKind.ValueError,
-                $"the name of a module has at most {MaxNameLength} characters"
-            );
+            : throw ProgramErrors.Value($"the name of a module has at most {MaxNameLength} characters");
         DictObject attributes = call.Machine.Attributes.AttributesOf(module);
         attributes.Set(call.Heap, "__name__", module.Name);
         attributes.Set(call.Heap, "__doc__", call[2]);

@@ -40,14 +40,11 @@ internal static class ObjectMembers
     private static Value New(ref NativeCall call)
     {
         if (call[0].Ref is not ClassObject type)
-            return call.Raise(
-                ErrorKind.TypeError,
-                $"object.__new__(X): X is not a type object ({Classes.Of(call[0]).FullName})"
-            );
+            return call.TypeError($"object.__new__(X): X is not a type object ({call[0].TypeName})");
         bool hasArguments = call.Object<TupleObject>(1).Count + call.Object<DictObject>(2).Count > 0;
         bool isSingleton = type == Classes.None || type == Classes.Ellipsis || type == Classes.NotImplemented;
         if (hasArguments && isSingleton)
-            return call.Raise(ErrorKind.TypeError, $"{type.Name} takes no arguments");
+            return call.TypeError($"{type.Name} takes no arguments");
         if (type == Classes.None)
             return Value.None;
         if (type == Classes.Ellipsis)
@@ -58,21 +55,15 @@ internal static class ObjectMembers
             type.Layout != Classes.Object
             && call.Machine.Members.FindMember(type.Layout, "__new__").Ref != call.Function;
         if (hasOwnMaker)
-            return call.Raise(
-                ErrorKind.TypeError,
-                $"object.__new__({type.Name}) is not safe, use {type.Name}.__new__()"
-            );
+            return call.TypeError($"object.__new__({type.Name}) is not safe, use {type.Name}.__new__()");
         if (type.IsBuiltIn && type != Classes.Object)
-            return call.Raise(ErrorKind.TypeError, $"cannot create '{type.FullName}' instances");
+            return call.TypeError($"cannot create '{type.FullName}' instances");
         if (!type.IsConcrete && Constructors.FindAbstract(call.Machine, type) is { } missing)
-            return call.Raise(ErrorKind.TypeError, missing);
+            return call.TypeError(missing);
         if (hasArguments && call.Machine.Members.FindOverride(type, "__new__").IsBound)
-            return call.Raise(
-                ErrorKind.TypeError,
-                "object.__new__() takes exactly one argument (the type to instantiate)"
-            );
+            return call.TypeError("object.__new__() takes exactly one argument (the type to instantiate)");
         if (hasArguments && call.Machine.Members.FindMember(type, "__init__").Ref is NativeFunction)
-            return call.Raise(ErrorKind.TypeError, $"{type.Name}() takes no arguments");
+            return call.TypeError($"{type.Name}() takes no arguments");
         call.Meter.Take(InstanceObject.BytesFor(type));
         return new InstanceObject(type);
     }
@@ -88,10 +79,7 @@ internal static class ObjectMembers
                 || call[0].Ref is InstanceObject or TupleObject
                     && call.Machine.Members.FindOverride(type, "__init__").IsBound
             )
-            ? call.Raise(
-                ErrorKind.TypeError,
-                "object.__init__() takes exactly one argument (the instance to initialize)"
-            )
+            ? call.TypeError("object.__init__() takes exactly one argument (the instance to initialize)")
             : Value.None;
     }
 
@@ -120,7 +108,7 @@ internal static class ObjectMembers
         // Library objects of one type, and numbers, can be definitely unequal.
         return
             call[0].Ref is LibraryObject item
-            && item.TryEquals(call.Heap, call[1], out bool equal)
+            && item.IsEqual(call.Heap, call[1]) is { } equal
             && (
                 equal
                 || item.GetType() == call[1].Ref?.GetType()
@@ -156,8 +144,8 @@ internal static class ObjectMembers
         )
             return PlainData.TryHash(call.Heap, call[0], call.Heap.Seed, out long hash)
                 ? hash
-                : call.Raise(ErrorKind.TypeError, PlainData.DescribeUnhashable(item));
-        if (call[0].Ref is LibraryObject own && own.TryHash(call.Heap, call.Heap.Seed, out long content))
+                : call.TypeError(PlainData.DescribeUnhashable(item));
+        if (call[0].Ref is LibraryObject own && own.Hash(call.Heap, call.Heap.Seed) is { } content)
             return content;
         return call[0].Ref is HeapObject one ? PlainData.HashIdentity(call.Heap, one) : 0;
     }
@@ -178,16 +166,10 @@ internal static class ObjectMembers
     private static Value Format(ref NativeCall call) =>
         call.String(1).Length == 0
             ? call.Call(Classes.Str, call[0])
-            : call.Raise(
-                ErrorKind.TypeError,
-                $"unsupported format string passed to {Classes.Of(call[0]).FullName}.__format__"
-            );
+            : call.TypeError($"unsupported format string passed to {call[0].TypeName}.__format__");
 
     private static Value Subclass(ref NativeCall call) =>
         call.Object<DictObject>(1).Count == 0
             ? Value.None
-            : call.Raise(
-                ErrorKind.TypeError,
-                $"{call.Object<ClassObject>(0).Name}.__init_subclass__() takes no keyword arguments"
-            );
+            : call.TypeError($"{call.Object<ClassObject>(0).Name}.__init_subclass__() takes no keyword arguments");
 }

@@ -23,17 +23,13 @@ internal static class SuperMembers
         if (!call.Has(1))
             return call.Raise(ErrorKind.RuntimeError, "super(): no arguments");
         if (!call.Has(2))
-            return call.Raise(ErrorKind.TypeError, "super expected 2 arguments, got 1");
+            return call.TypeError("super expected 2 arguments, got 1");
         if (call[1].Ref is not ClassObject after)
-            return call.Raise(
-                ErrorKind.TypeError,
-                $"super() argument 1 must be a type, not {Classes.Of(call[1]).FullName}"
-            );
+            return call.TypeError($"super() argument 1 must be a type, not {call[1].TypeName}");
         Value self = call[2];
         return Of(after, self) is { } super
             ? super
-            : call.Raise(
-                ErrorKind.TypeError,
+            : call.TypeError(
                 $"super(type, obj): obj ({Describe(self)}) " + $"is not an instance or subtype of type ({after.Name})."
             );
     }

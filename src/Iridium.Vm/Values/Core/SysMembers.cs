@@ -228,7 +228,7 @@ internal static class SysMembers
     {
         long limit = call.Integer(0);
         if (limit < 1)
-            return call.Raise(ErrorKind.ValueError, "recursion limit must be greater or equal than 1");
+            return call.ValueError("recursion limit must be greater or equal than 1");
         call.Work(call.Machine.Stack.Depth / 4);
         Recursion.SetLimit(call.Machine, (int)Math.Min(limit, CallStack.MaxRecursion));
         return Value.None;

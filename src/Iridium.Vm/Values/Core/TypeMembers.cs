@@ -78,13 +78,11 @@ internal static class TypeMembers
     private static Value New(ref NativeCall call)
     {
         if (!call.Has(2))
-            return Self(ref call) != Classes.Type
-                    ? call.Raise(ErrorKind.TypeError, "type.__new__() takes exactly 3 arguments (1 given)")
-                : call.Object<DictObject>(4).Count > 0
-                    ? call.Raise(ErrorKind.TypeError, "type() takes no keyword arguments")
+            return Self(ref call) != Classes.Type ? call.TypeError("type.__new__() takes exactly 3 arguments (1 given)")
+                : call.Object<DictObject>(4).Count > 0 ? call.TypeError("type() takes no keyword arguments")
                 : call.Machine.Introspection.TypeOf(call[1]);
         if (!call.Has(3))
-            return call.Raise(ErrorKind.TypeError, "type() takes 1 or 3 arguments");
+            return call.TypeError("type() takes 1 or 3 arguments");
         if (PlainData.Unwrap(call[1]).String is null)
             return WrongType(ref call, 1, "str");
         if (call[2].Ref is not TupleObject)
@@ -112,10 +110,7 @@ internal static class TypeMembers
     }
 
     private static Value WrongType(ref NativeCall call, int index, string wanted) =>
-        call.Raise(
-            ErrorKind.TypeError,
-            $"type.__new__() argument {index} must be {wanted}, not {call.TypeNameAt(index)}"
-        );
+        call.TypeError($"type.__new__() argument {index} must be {wanted}, not {call.TypeNameAt(index)}");
 
     [Bounded("It charges for copying the arguments, whose tuple has been charged as memory.")]
     private static Value Call(ref NativeCall call)
@@ -133,7 +128,7 @@ internal static class TypeMembers
     {
         ClassObject type = Self(ref call);
         if (type.IsBuiltIn)
-            return call.Raise(ErrorKind.TypeError, $"cannot set '__name__' attribute of immutable type '{type.Name}'");
+            return call.TypeError($"cannot set '__name__' attribute of immutable type '{type.Name}'");
         if (call.Function!.Name == "__name__")
             type.Name = ClassFactory.CheckName(call.String(1));
         else

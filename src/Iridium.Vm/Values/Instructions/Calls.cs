@@ -173,10 +173,7 @@ internal static unsafe class Calls
     }
 
     private static bool ThrowNotCallable(ValueMachine machine, Value callee) =>
-        machine.Throw(
-            ErrorKind.TypeError,
-            $"'{Classes.Of(callee).FullName}' object is not callable{SuggestCall(machine, callee)}"
-        );
+        machine.Throw(ErrorKind.TypeError, $"'{callee.TypeName}' object is not callable{SuggestCall(machine, callee)}");
 
     /// <summary>
     /// Returns a hint for code that has <c>import datetime</c> but needs <c>from datetime import datetime</c>.

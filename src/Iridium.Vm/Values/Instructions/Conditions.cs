@@ -52,7 +52,7 @@ internal static unsafe class Conditions
         if (!length.IsIntegral && length.Ref is not BigIntegerObject)
             return machine.Throw(
                 ErrorKind.TypeError,
-                $"'{Classes.Of(length).FullName}' object cannot be interpreted as an integer"
+                $"'{length.TypeName}' object cannot be interpreted as an integer"
             );
         if (length.Ref is BigIntegerObject big ? big.Number.Sign < 0 : length.Bits < 0)
             return machine.Throw(ErrorKind.ValueError, "__len__() should return >= 0");

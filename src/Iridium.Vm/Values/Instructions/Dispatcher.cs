@@ -158,19 +158,15 @@ internal static unsafe class Dispatcher
                 return true;
             case Opcode.Setadd when machine.Register(op->A).Ref is SetObject set:
                 return set.TryAdd(machine.Heap, machine.Register(op->B))
-                    || Calls.Invoke(
-                        machine,
-                        ReturnKind.Discard,
-                        machine.Prelude.Get("set_add"),
-                        [set, machine.Register(op->B)]
-                    );
+                    || machine.CallPrelude(ReturnKind.Discard, "set_add", set, machine.Register(op->B));
             case Opcode.Dictset when machine.Register(op->A).Ref is DictObject dict:
                 return dict.TrySet(machine.Heap, machine.Register(op->B), machine.Register(op->C))
-                    || Calls.Invoke(
-                        machine,
+                    || machine.CallPrelude(
                         ReturnKind.Discard,
-                        machine.Prelude.Get("dict_set_item"),
-                        [dict, machine.Register(op->B), machine.Register(op->C)]
+                        "dict_set_item",
+                        dict,
+                        machine.Register(op->B),
+                        machine.Register(op->C)
                     );
             case Opcode.Extend when machine.Register(op->A).Ref is ListObject or SetObject:
             case Opcode.Merge when machine.Register(op->A).Ref is DictObject:
@@ -192,7 +188,7 @@ internal static unsafe class Dispatcher
                 return Unpacking.Unpack(machine, op, machine.Register(op->B));
             case Opcode.Release:
                 return machine.Register(op->A).Ref is not GeneratorObject { Identity: GeneratorObject.Anonymous } left
-                    || Calls.Invoke(machine, ReturnKind.Discard, machine.Prelude.Get("close_quietly"), [left]);
+                    || machine.CallPrelude(ReturnKind.Discard, "close_quietly", left);
             case Opcode.Import:
                 return Imports.Import(machine, op);
             case Opcode.Importfrom:

@@ -148,12 +148,7 @@ internal static unsafe class Generators
             // `yield from` forwards the exception to the inner iterator.
             Value inner = machine.Register(machine.Next->B);
             if (exception.Class == Classes.Of(ErrorKind.GeneratorExit) && inner.Ref is not AsyncStepObject)
-                return Calls.Invoke(
-                    machine,
-                    ReturnKind.Delegate,
-                    machine.Prelude.Get("close_and_raise"),
-                    [inner, exception]
-                );
+                return machine.CallPrelude(ReturnKind.Delegate, "close_and_raise", inner, exception);
             if (inner.Ref is AsyncStepObject { IsInFlight: true } step)
                 inner = step.Generator;
             else if (inner.Ref is not GeneratorObject { IsCompleted: false, ActsAsIterator: false })

@@ -92,7 +92,7 @@ internal static unsafe class Imports
             if (SubmoduleOf(machine, module, name) is { } within)
                 return Results.Finish(machine, ReturnKind.Store, within);
             if (IsUnimportedSubmodule(machine, module, name))
-                return Calls.Invoke(machine, ReturnKind.Store, machine.Prelude.Get("import_submodule"), [module, name]);
+                return machine.CallPrelude(ReturnKind.Store, "import_submodule", module, name);
             string place = module.IsLibrary ? "unknown location" : machine.Program.Modules[module.Number].File;
             ErrorText message = $"cannot import name '{name}' from '{module.Name}' ({place})";
             return machine.Exceptions.Throw(

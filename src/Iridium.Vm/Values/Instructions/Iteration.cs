@@ -44,7 +44,7 @@ internal static unsafe class Iteration
             return machine.Call(method, source);
         return !method.IsNone && machine.Members.FindMember(source, "__getitem__").IsBound
             ? machine.Defer("iterate_items", source)
-            : machine.Raise(ErrorKind.TypeError, $"'{Classes.Of(source).FullName}' object is not iterable");
+            : machine.Raise(ErrorKind.TypeError, $"'{source.TypeName}' object is not iterable");
     }
 
     private static bool Await(ValueMachine machine, Op* op, Value source)
@@ -55,10 +55,7 @@ internal static unsafe class Iteration
             return Results.Finish(machine, ReturnKind.Store, source);
         return machine.Members.FindMember(source, "__await__") is { IsBound: true } method
             ? Calls.Invoke(machine, ReturnKind.Iterator, method, [source])
-            : machine.Throw(
-                ErrorKind.TypeError,
-                $"object {Classes.Of(source).FullName} can't be used in 'await' expression"
-            );
+            : machine.Throw(ErrorKind.TypeError, $"object {source.TypeName} can't be used in 'await' expression");
     }
 
     public static bool IsIterable(ValueMachine machine, Value value) =>
@@ -110,10 +107,7 @@ internal static unsafe class Iteration
                 Value method = machine.Members.FindMember(iterator, "__next__");
                 item = method.IsBound
                     ? machine.Call(method, iterator)
-                    : machine.Raise(
-                        ErrorKind.TypeError,
-                        $"'{Classes.Of(iterator).FullName}' object is not an iterator"
-                    );
+                    : machine.Raise(ErrorKind.TypeError, $"'{iterator.TypeName}' object is not an iterator");
                 return false;
         }
     }

@@ -228,10 +228,9 @@ internal static unsafe class NativeCalls
         string owner = receiver.Name;
         string name = native.Name;
         if (native.IsMethod)
-            return $"descriptor '{name}' for '{owner}' objects "
-                + $"doesn't apply to a '{Classes.Of(first).FullName}' object";
+            return $"descriptor '{name}' for '{owner}' objects " + $"doesn't apply to a '{first.TypeName}' object";
         if (first.Ref is not ClassObject type)
-            return $"{owner}.{name}(X): X is not a type object ({Classes.Of(first).FullName})";
+            return $"{owner}.{name}(X): X is not a type object ({first.TypeName})";
         if (!type.IsSubclassOf(receiver))
             return $"{owner}.{name}({type.Name}): {type.Name} is not a subtype of {owner}";
         return type.IsBuiltIn && name == "__new__" && machine.LibraryIndex.Find(type, name).Ref != native

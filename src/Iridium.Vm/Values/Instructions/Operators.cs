@@ -130,8 +130,8 @@ internal static unsafe class Operators
 
     private static bool HandleUnsupportedOperands(ValueMachine machine, Op* op, Value left, Value right)
     {
-        string a = Classes.Of(left).FullName;
-        string b = Classes.Of(right).FullName;
+        string a = left.TypeName;
+        string b = right.TypeName;
         string symbol = NamesOf(op).Symbol;
         if (op->Plain is Opcode.Eqv or Opcode.Ne)
         {
@@ -157,7 +157,7 @@ internal static unsafe class Operators
                 || IsSequence(right) && machine.Members.FindMember(left, "__index__").IsBound
             );
         if (repeatsByIndex)
-            return Calls.Invoke(machine, ReturnKind.Store, machine.Prelude.Get("repeat_by_index"), [left, right]);
+            return machine.CallPrelude(ReturnKind.Store, "repeat_by_index", left, right);
         if (symbol == "*" && (IsSequence(left) || IsSequence(right)))
             return machine.Throw(
                 ErrorKind.TypeError,
@@ -182,10 +182,7 @@ internal static unsafe class Operators
         OperatorNames names = NamesOf(op);
         return machine.Members.FindMember(operand, names.Method) is { IsBound: true } method
             ? Calls.Invoke(machine, ReturnKind.Store, method, [operand])
-            : machine.Throw(
-                ErrorKind.TypeError,
-                $"bad operand type for unary {names.Symbol}: '{Classes.Of(operand).FullName}'"
-            );
+            : machine.Throw(ErrorKind.TypeError, $"bad operand type for unary {names.Symbol}: '{operand.TypeName}'");
     }
 
     public static bool IsComparison(Opcode opcode) => opcode is >= Opcode.Eqv and <= Opcode.Ge;
@@ -204,12 +201,7 @@ internal static unsafe class Operators
             string symbol = NamesOf(op).Symbol;
             if (!PlainData.TryOrder(machine.Heap, left, right, symbol, out bool holds))
                 return PlainData.AreOrderedByItems(left, right)
-                    ? Calls.Invoke(
-                        machine,
-                        ReturnKind.Store,
-                        machine.Prelude.Get("compare_items"),
-                        [left, right, symbol]
-                    )
+                    ? machine.CallPrelude(ReturnKind.Store, "compare_items", left, right, symbol)
                     : machine.Throw(ErrorKind.TypeError, PlainData.DescribeUnordered(left, right, symbol));
             machine.Register(op->A) = holds;
             return true;
@@ -218,13 +210,13 @@ internal static unsafe class Operators
         bool equal = false;
         bool isKnown =
             left.Ref == right.Ref && left.Object is LibraryObject item
-                ? item.TryEquals(machine.Heap, right, out equal)
+                ? PlainData.IsKnown(item.IsEqual(machine.Heap, right), out equal)
                 : left.IsFloat && double.IsNaN(left.Float)
                     || left.Ref is ComplexObject { Number: var z }
                         && (double.IsNaN(z.Real) || double.IsNaN(z.Imaginary))
                     || PlainData.TryEquals(machine.Heap, left, right, out equal);
         if (!isKnown)
-            return Calls.Invoke(machine, ReturnKind.Truth, machine.Prelude.Get("equal_items"), [left, right]);
+            return machine.CallPrelude(ReturnKind.Truth, "equal_items", left, right);
         machine.Register(op->A) = equal == (op->Plain == Opcode.Eqv);
         return true;
     }

@@ -57,19 +57,13 @@ internal static unsafe class Results
                 return false;
             case ReturnKind.Construct:
                 return result.IsNone
-                    || machine.Throw(
-                        ErrorKind.TypeError,
-                        $"__init__() should return None, not '{Classes.Of(result).FullName}'"
-                    );
+                    || machine.Throw(ErrorKind.TypeError, $"__init__() should return None, not '{result.TypeName}'");
             case ReturnKind.Truth:
                 return Conditions.Branch(machine, op, result);
             case ReturnKind.Bool:
                 return result.IsBoolean
                     ? Conditions.Decide(machine, op, result.Bits != 0)
-                    : machine.Throw(
-                        ErrorKind.TypeError,
-                        $"__bool__ should return bool, returned {Classes.Of(result).FullName}"
-                    );
+                    : machine.Throw(ErrorKind.TypeError, $"__bool__ should return bool, returned {result.TypeName}");
             case ReturnKind.Length:
                 return Conditions.FinishLength(machine, op, result);
             case >= ReturnKind.InPlace and <= ReturnKind.OperatorLast:
@@ -81,7 +75,7 @@ internal static unsafe class Results
                     return machine.Throw(
                         ErrorKind.TypeError,
                         $"{(op->C == 1 ? "__await__" : "iter")}() returned non-iterator of type "
-                            + $"'{Classes.Of(result).FullName}'"
+                            + $"'{result.TypeName}'"
                     );
                 machine.Register(op->A) = result;
                 return true;

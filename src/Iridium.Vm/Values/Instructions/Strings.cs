@@ -33,19 +33,14 @@ internal static unsafe class Strings
         );
         return specification.String is ""
             ? Calls.Invoke(machine, ReturnKind.String, convert, [value])
-            : Calls.Invoke(
-                machine,
-                ReturnKind.String,
-                machine.Prelude.Get("format_converted"),
-                [convert, value, specification]
-            );
+            : machine.CallPrelude(ReturnKind.String, "format_converted", convert, value, specification);
     }
 
     public static bool FinishString(ValueMachine machine, Op* op, Value text)
     {
         text = PlainData.Unwrap(text);
         if (text.Ref is not string)
-            return machine.Throw(ErrorKind.TypeError, $"__format__ must return a str, not {Classes.Of(text).FullName}");
+            return machine.Throw(ErrorKind.TypeError, $"__format__ must return a str, not {text.TypeName}");
         machine.Register(op->A) = text;
         return true;
     }

@@ -15,7 +15,7 @@ internal static unsafe class Subscripts
                 : GetFromOther(machine, op);
         Value key = machine.Register(op->C);
         if (!dict.TryFind(machine.Heap, key, out int at))
-            return Calls.Invoke(machine, ReturnKind.Store, machine.Prelude.Get("dict_item"), [from, key]);
+            return machine.CallPrelude(ReturnKind.Store, "dict_item", from, key);
         if (at >= 0)
             return Results.Finish(machine, ReturnKind.Store, dict.ItemAt(at));
         return !dict.Class.IsBuiltIn && machine.Members.FindMember(from, "__missing__") is { IsBound: true } missing
@@ -70,7 +70,7 @@ internal static unsafe class Subscripts
             ErrorKind.TypeError,
             from.Ref is ClassObject plain
                 ? $"type '{plain.Name}' is not subscriptable"
-                : $"'{Classes.Of(from).FullName}' object is not subscriptable"
+                : $"'{from.TypeName}' object is not subscriptable"
         );
     }
 
@@ -91,7 +91,7 @@ internal static unsafe class Subscripts
         Value item = machine.Register(op->C);
         if (to.Ref is DictObject dict && !dict.Class.Has(ClassTraits.SetItem))
             return dict.TrySet(machine.Heap, key, item)
-                || Calls.Invoke(machine, ReturnKind.Discard, machine.Prelude.Get("dict_set_item"), [to, key, item]);
+                || machine.CallPrelude(ReturnKind.Discard, "dict_set_item", to, key, item);
         if (to.Ref is ListObject { Class.IsBuiltIn: true } list && key.IsIntegral)
         {
             long index = key.Bits < 0 ? key.Bits + list.Count : key.Bits;
@@ -102,10 +102,7 @@ internal static unsafe class Subscripts
         }
         return machine.Members.FindMember(to, "__setitem__") is { IsBound: true } method
             ? Calls.Invoke(machine, ReturnKind.Discard, method, [to, key, item])
-            : machine.Throw(
-                ErrorKind.TypeError,
-                $"'{Classes.Of(to).FullName}' object does not support item assignment"
-            );
+            : machine.Throw(ErrorKind.TypeError, $"'{to.TypeName}' object does not support item assignment");
     }
 
     public static bool DeleteItem(ValueMachine machine, Op* op)
@@ -117,7 +114,7 @@ internal static unsafe class Subscripts
         bool isIndex =
             key.IsIntegral && (machine.Members.FindMember(from, "__len__").IsBound || !Classes.Of(from).IsBuiltIn);
         string verb = isIndex ? "doesn't" : "does not";
-        return machine.Throw(ErrorKind.TypeError, $"'{Classes.Of(from).FullName}' object {verb} support item deletion");
+        return machine.Throw(ErrorKind.TypeError, $"'{from.TypeName}' object {verb} support item deletion");
     }
 
     /// <summary>IN and NOTIN.</summary>
@@ -142,12 +139,7 @@ internal static unsafe class Subscripts
                 case DictObject or SetObject when item.Ref is not SetObject { IsFrozen: false }:
                     return container.Table!.TryFind(machine.Heap, item, out int index)
                         ? Conditions.Decide(machine, op, index >= 0)
-                        : Calls.Invoke(
-                            machine,
-                            ReturnKind.Truth,
-                            machine.Prelude.Get("table_contains"),
-                            [container, item]
-                        );
+                        : machine.CallPrelude(ReturnKind.Truth, "table_contains", container, item);
                 case ListObject list:
                     return Contains(machine, op, list.Items, item, container);
                 case TupleObject tuple:
@@ -163,11 +155,8 @@ internal static unsafe class Subscripts
                 machine.Members.FindMember(container, "__iter__").IsBound
                 || machine.Members.FindMember(container, "__getitem__").IsBound
             )
-            ? Calls.Invoke(machine, ReturnKind.Truth, machine.Prelude.Get("items_contain"), [container, item])
-            : machine.Throw(
-                ErrorKind.TypeError,
-                $"argument of type '{Classes.Of(container).FullName}' is not iterable"
-            );
+            ? machine.CallPrelude(ReturnKind.Truth, "items_contain", container, item)
+            : machine.Throw(ErrorKind.TypeError, $"argument of type '{container.TypeName}' is not iterable");
     }
 
     private static bool Contains(ValueMachine machine, Op* op, ReadOnlySpan<Value> items, Value item, Value container)
@@ -176,7 +165,7 @@ internal static unsafe class Subscripts
         {
             machine.Meter.Work(1);
             if (!PlainData.TryEquals(machine.Heap, one, item, out bool equal))
-                return Calls.Invoke(machine, ReturnKind.Truth, machine.Prelude.Get("items_contain"), [container, item]);
+                return machine.CallPrelude(ReturnKind.Truth, "items_contain", container, item);
             if (equal)
                 return Conditions.Decide(machine, op, true);
         }

@@ -28,11 +28,8 @@ internal static unsafe class Unpacking
             if (machine.Outcome == NativeOutcome.Raised)
                 return Results.Complete(machine, ReturnKind.Unpack, default);
             return Iteration.IsIterable(machine, source)
-                ? Calls.Invoke(machine, ReturnKind.Unpack, machine.Prelude.Get("collect"), [source])
-                : machine.Throw(
-                    ErrorKind.TypeError,
-                    $"cannot unpack non-iterable {Classes.Of(source).FullName} object"
-                );
+                ? machine.CallPrelude(ReturnKind.Unpack, "collect", source)
+                : machine.Throw(ErrorKind.TypeError, $"cannot unpack non-iterable {source.TypeName} object");
         }
         int before = op->Plain == Opcode.Unpack ? op->D : op->D & 0xFFFF;
         int behind = op->Plain == Opcode.Unpack ? 0 : op->D >> 16;
@@ -76,9 +73,9 @@ internal static unsafe class Unpacking
                 : target is ListObject && !Iteration.IsIterable(machine, source)
                     ? machine.Throw(
                         ErrorKind.TypeError,
-                        $"{NameOfSpread(machine, op)} after * must be an iterable, not {Classes.Of(source).FullName}"
+                        $"{NameOfSpread(machine, op)} after * must be an iterable, not {source.TypeName}"
                     )
-                : Calls.Invoke(machine, ReturnKind.Extend, machine.Prelude.Get("collect"), [source]);
+                : machine.CallPrelude(ReturnKind.Extend, "collect", source);
         machine.Meter.Work((target is ListObject ? 1 : HashTable.LookupFuel) * items.Length);
         if (target is ListObject list)
             list.AddRange(machine.Heap, items);
@@ -86,11 +83,11 @@ internal static unsafe class Unpacking
         {
             foreach (Value item in items)
                 if (!((SetObject)target!).TryAdd(machine.Heap, item))
-                    return Calls.Invoke(
-                        machine,
+                    return machine.CallPrelude(
                         ReturnKind.Discard,
-                        machine.Prelude.Get("set_update"),
-                        [target, machine.Meter.TakeObject(new TupleObject(items))]
+                        "set_update",
+                        target,
+                        machine.Meter.TakeObject(new TupleObject(items))
                     );
         }
         return true;
@@ -147,7 +144,7 @@ internal static unsafe class Unpacking
                     $"{NameOfCallee(machine, op)} got multiple values for keyword argument '{key.String}'"
                 );
             if (!target.TrySet(machine.Heap, key, more.ItemAt(index)))
-                return Calls.Invoke(machine, ReturnKind.Discard, machine.Prelude.Get("dict_update"), [target, source]);
+                return machine.CallPrelude(ReturnKind.Discard, "dict_update", target, source);
         }
         return true;
     }
@@ -156,7 +153,7 @@ internal static unsafe class Unpacking
     private static bool MergeOther(ValueMachine machine, Op* op, Value source)
     {
         if (machine.Members.FindMember(source, "keys").IsBound)
-            return Calls.Invoke(machine, ReturnKind.Extend, machine.Prelude.Get("collect_pairs"), [source]);
+            return machine.CallPrelude(ReturnKind.Extend, "collect_pairs", source);
         ClassObject type = Classes.Of(source);
         return op->C == 1
             ? machine.Throw(

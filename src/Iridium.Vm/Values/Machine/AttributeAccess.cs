@@ -131,7 +131,7 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
             ClassObject type => $"type object '{type.FullName}' has no attribute '{shown}'",
             ModuleObject module => $"module '{module.Name}' has no attribute '{shown}'",
             SuperObject => $"'super' object has no attribute '{shown}'",
-            _ => string.Concat(["'", Classes.Of(target).FullName, "' object has no attribute '", shown, "'"]),
+            _ => string.Concat(["'", target.TypeName, "' object has no attribute '", shown, "'"]),
         };
     }
 

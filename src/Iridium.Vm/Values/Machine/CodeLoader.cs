@@ -118,8 +118,7 @@ internal sealed unsafe class CodeLoader(ValueMachine machine)
     /// <summary>Visits the loaded modules. Other units are visited with the first reference to their code.</summary>
     public void VisitLoadedCode(ObjectVisitor fields)
     {
-        int count = Program.Loaded?.Modules.Count ?? -1;
-        fields.Visit(ref count);
+        int count = fields.Visit(Program.Loaded?.Modules.Count ?? -1);
         if (count < 0)
             return;
         LoadedCode loaded = OwnTables();

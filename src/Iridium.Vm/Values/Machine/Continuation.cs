@@ -24,7 +24,7 @@ internal struct Continuation()
     public NativeOutcome Outcome { get; set; }
 
     /// <summary>Whether a native call must run before the machine continues with the next instruction.</summary>
-    public bool HasPending { get; set; }
+    public bool HasPending;
 
     /// <summary>The pending request, if the machine is <see cref="Execution.Stop.Waiting"/>.</summary>
     public HostRequest Request { get; set; }
@@ -192,18 +192,12 @@ internal struct Continuation()
     {
         if (HasPending)
         {
-            Value[]? arguments = _arguments;
             fields.Visit(ref _callee);
-            fields.Visit(ref arguments);
+            fields.Visit(ref _arguments);
             fields.Visit(ref _keywords);
-            _arguments = arguments!;
         }
-        int pending = (int)_pendingKind;
-        int reply = (int)_replyKind;
-        fields.Visit(ref pending);
-        fields.Visit(ref reply);
-        _pendingKind = (ReturnKind)pending;
-        _replyKind = (ReturnKind)reply;
+        _pendingKind = (ReturnKind)fields.Visit((int)_pendingKind);
+        _replyKind = (ReturnKind)fields.Visit((int)_replyKind);
     }
 
     /// <summary>Runs the native call that an instruction is waiting for.</summary>
@@ -239,7 +233,7 @@ internal struct Continuation()
         bool closes = exception.Class == Classes.Of(ErrorKind.GeneratorExit) && !_sent.IsBound;
         // Close stores its result, so any other use of it needs a frame in between.
         if (closes && kind != ReturnKind.Store && machine.Prelude.Has("call_special"))
-            return Calls.Invoke(machine, kind, machine.Prelude.Get("call_special"), ["close", generator]);
+            return machine.CallPrelude(kind, "call_special", "close", generator);
         // The frame that is current afterwards can be that of any generator in a chain of `yield from`.
         return machine.Continue(Generators.ThrowInto(machine, closes ? ReturnKind.Close : kind, generator, exception));
     }

@@ -123,9 +123,7 @@ internal static unsafe class MachineFields
         Visit(machine, fields, ref frame.Call);
         fields.Visit(ref frame.CallerBase);
         fields.Visit(ref frame.Top);
-        int kind = (int)frame.Kind;
-        fields.Visit(ref kind);
-        frame.Kind = (ReturnKind)kind;
+        frame.Kind = (ReturnKind)fields.Visit((int)frame.Kind);
         if (fields.IsReading && !frame.Kind.MayFollow(frame.Call))
             throw Corrupt("The return kind does not match the calling instruction.");
         fields.Visit(ref frame.IsSpecial);
@@ -162,41 +160,23 @@ internal static unsafe class MachineFields
 
     private static void VisitPending(ValueMachine machine, ObjectVisitor fields)
     {
-        Value result = machine.Result;
-        ExceptionObject? uncaught = machine.Exceptions.Uncaught;
-        bool hasPending = machine.Continuation.HasPending;
-        fields.Visit(ref result);
-        fields.Visit(ref uncaught);
-        fields.Visit(ref hasPending);
-        machine.Result = result;
-        machine.Exceptions.Uncaught = uncaught;
-        machine.Continuation.HasPending = hasPending;
-        Value report = machine.Exceptions.Report;
-        int exitCode = machine.Exceptions.ExitCode;
-        fields.Visit(ref report);
-        fields.Visit(ref exitCode);
-        machine.Exceptions.Report = report;
-        machine.Exceptions.ExitCode = exitCode;
+        fields.Visit(ref machine.Result);
+        fields.Visit(ref machine.Exceptions.Uncaught);
+        fields.Visit(ref machine.Continuation.HasPending);
+        fields.Visit(ref machine.Exceptions.Report);
+        fields.Visit(ref machine.Exceptions.ExitCode);
         machine.Continuation.VisitCall(fields);
-        int stopped = (int)machine.Stopped;
-        int fault = (int)machine.Fault;
-        fields.Visit(ref stopped);
-        fields.Visit(ref fault);
-        machine.Stopped = (Stop)stopped;
-        machine.Fault = (Fault)fault;
-        int asked = (int)machine.Request.Kind;
-        int index = machine.Request.Index;
-        int limit = machine.Stack.RecursionLimit;
-        long output = machine.Output;
-        fields.Visit(ref asked);
-        fields.Visit(ref index);
-        fields.Visit(ref limit);
-        fields.Visit(ref output);
+        machine.Stopped = (Stop)fields.Visit((int)machine.Stopped);
+        machine.Fault = (Fault)fields.Visit((int)machine.Fault);
+
+        var asked = (HostRequestKind)fields.Visit((int)machine.Request.Kind);
+        int index = fields.Visit(machine.Request.Index);
+        int limit = fields.Visit(machine.Stack.RecursionLimit);
+        fields.Visit(ref machine.Output);
         TupleObject? call = machine.Request.Call;
-        if ((HostRequestKind)asked == HostRequestKind.Function)
+        if (asked == HostRequestKind.Function)
             fields.Visit(ref call);
-        machine.Continuation.Request = new HostRequest((HostRequestKind)asked, index, int.MaxValue) { Payload = call };
-        machine.Output = output;
+        machine.Continuation.Request = new HostRequest(asked, index, int.MaxValue) { Payload = call };
         if (fields.IsReading)
             Recursion.SetLimit(machine, limit);
         fields.Visit(ref machine.Heap.ArithmeticContext);

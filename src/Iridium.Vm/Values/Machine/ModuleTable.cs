@@ -263,8 +263,7 @@ internal sealed class ModuleTable(ValueMachine machine)
 
     public void VisitLibraryModules(ObjectVisitor fields)
     {
-        int count = LibraryModules.Count;
-        fields.Visit(ref count);
+        int count = fields.Visit(LibraryModules.Count);
         if (fields.IsReading)
         {
             for (int left = count; left > 0; left--)

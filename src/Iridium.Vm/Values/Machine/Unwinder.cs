@@ -25,7 +25,7 @@ internal sealed unsafe class Unwinder(ValueMachine machine)
     private ProgramCode Program => machine.Program;
 
     /// <summary>The exception that ended the program, if <see cref="ValueMachine.Stopped"/> is Raised.</summary>
-    public ExceptionObject? Uncaught { get; set; }
+    public ExceptionObject? Uncaught;
 
     /// <summary>The exception being handled in this frame or a caller.</summary>
     public ExceptionObject? Handled
@@ -46,10 +46,10 @@ internal sealed unsafe class Unwinder(ValueMachine machine)
     }
 
     /// <summary>The code that the program exited with, or 0.</summary>
-    public int ExitCode { get; set; }
+    public int ExitCode;
 
     /// <summary>The program's own description of its uncaught exception, or an unbound value.</summary>
-    public Value Report { get; set; }
+    public Value Report;
 
     public bool IsReporting =>
         Array.FindIndex(machine.Stack.Frames, 0, machine.Stack.Depth + 1, static frame =>
@@ -220,7 +220,7 @@ internal sealed unsafe class Unwinder(ValueMachine machine)
         {
             Uncaught = exception;
             Recursion.SetLimit(machine, machine.Stack.RecursionLimit + ReportDepth);
-            return Calls.Invoke(machine, ReturnKind.Report, machine.Prelude.Get(ReportFunction), [exception]);
+            return machine.CallPrelude(ReturnKind.Report, ReportFunction, exception);
         }
         Uncaught ??= exception;
         return FinishReport(default);
@@ -304,12 +304,7 @@ internal sealed unsafe class Unwinder(ValueMachine machine)
         if (cause.Ref is ClassObject type && type.IsSubclassOf(Classes.Of(ErrorKind.BaseException)))
         {
             if (!type.IsBuiltIn && machine.Prelude.Has("raise_from_new"))
-                return Calls.Invoke(
-                    machine,
-                    ReturnKind.Discard,
-                    machine.Prelude.Get("raise_from_new"),
-                    [exception, type]
-                );
+                return machine.CallPrelude(ReturnKind.Discard, "raise_from_new", exception, type);
             cause = Meter.TakeObject(new ExceptionObject(type));
         }
         if (!cause.IsNone && cause.Ref is not ExceptionObject)

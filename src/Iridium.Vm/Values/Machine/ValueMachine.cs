@@ -186,10 +186,10 @@ internal sealed unsafe class ValueMachine
     internal List<VmEffect> Effects { get; set; } = [];
 
     /// <summary>UTF-8 bytes printed so far.</summary>
-    internal long Output { get; set; }
+    internal long Output;
 
     /// <summary>The result of the last call from the host.</summary>
-    internal Value Result { get; set; }
+    internal Value Result;
 
     /// <summary>The current function.</summary>
     internal FunctionBody Function => Program.FunctionAt(Next);
@@ -335,6 +335,10 @@ internal sealed unsafe class ValueMachine
     /// <summary>Like <see cref="Call"/>, for a function of the prelude. Unbound arguments become None.</summary>
     internal Value Defer(string prelude, params ReadOnlySpan<Value> arguments) =>
         Continuation.CallPrelude(Prelude.Get(prelude), arguments);
+
+    /// <summary>Lets a function of the prelude complete the current instruction.</summary>
+    internal bool CallPrelude(ReturnKind kind, string function, params ReadOnlySpan<Value> arguments) =>
+        Calls.Invoke(this, kind, Prelude.Get(function), arguments);
 
     /// <summary>
     /// Routes a deferred call through a prelude function, so that the function can catch the call's exceptions.

@@ -333,8 +333,7 @@ internal sealed class ClassObject : HeapObject
 
     private static ClassObject[] VisitClasses(IFieldVisitor fields, ClassObject[] classes)
     {
-        int count = classes.Length;
-        fields.Visit(ref count);
+        int count = fields.Visit(classes.Length);
         if (fields.IsReading)
             classes = new ClassObject[fields.ValidateLength(count, count)];
         foreach (ref ClassObject one in classes.AsSpan())

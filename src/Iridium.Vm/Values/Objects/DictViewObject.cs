@@ -28,25 +28,24 @@ internal sealed class DictViewObject : LibraryObject
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _dict);
 
     /// <summary>Key and item views are equal to sets with the same members.</summary>
-    public override bool TryEquals(Heap heap, Value other, out bool equal)
+    public override bool? IsEqual(Heap heap, Value other)
     {
-        equal = ReferenceEquals(this, other.Ref);
-        if (equal || Class == Values)
+        if (ReferenceEquals(this, other.Ref))
             return true;
-        if (!IsSet(other, out int count) || count != Dict.Count)
-            return true;
+        if (Class == Values || !IsSet(other, out int count) || count != Dict.Count)
+            return false;
         if (other.Ref is DictViewObject view)
-            return view.TryContainAll(heap, this, out equal);
+            return view.TryContainAll(heap, this, out bool equal) ? equal : null;
         // Look up in the set, as CPython does, so an unhashable pair is an error.
         for (IteratorObject members = Iterate(); members.TryNext(heap.Meter, out Value member); )
         {
             heap.Meter.Work(1 + HashTable.LookupFuel);
             if (!((SetObject)other.Ref!).TryFind(heap, member, out int index))
-                return false;
+                return null;
             if (index < 0)
-                return true;
+                return false;
         }
-        return equal = true;
+        return true;
     }
 
     /// <summary>Compares as sets do: a subset is less than its superset.</summary>

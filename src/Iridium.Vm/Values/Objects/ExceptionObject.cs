@@ -8,16 +8,16 @@ internal sealed class ExceptionObject : HeapObject
         : base(@class) => Arguments = new TupleObject(arguments);
 
     /// <summary><c>args</c>. For most exceptions, the only item is the message.</summary>
-    public TupleObject Arguments { get; set; }
+    public TupleObject Arguments;
 
     /// <summary><c>__cause__</c>: the exception after <c>raise … from</c>, or null.</summary>
-    public ExceptionObject? Cause { get; set; }
+    public ExceptionObject? Cause;
 
     /// <summary><c>__context__</c>: the exception that was being handled when this one was raised, or null.</summary>
-    public ExceptionObject? Context { get; set; }
+    public ExceptionObject? Context;
 
     /// <summary>Whether tracebacks omit the context, as they do after <c>raise … from</c>.</summary>
-    public bool SuppressContext { get; set; }
+    public bool SuppressContext;
 
     /// <summary>The frames that the exception passed through, innermost first.</summary>
     public List<TracebackEntry> Traceback { get; private set; } = [];
@@ -74,22 +74,13 @@ internal sealed class ExceptionObject : HeapObject
     {
         if (fields.IsSnapshot)
             fields.Visit(ref ChargedEntries);
-        TupleObject? arguments = Arguments;
-        ExceptionObject? cause = Cause;
-        ExceptionObject? context = Context;
-        fields.Visit(ref arguments);
-        fields.Visit(ref cause);
-        fields.Visit(ref context);
-        Arguments = arguments!;
-        Cause = cause;
-        Context = context;
+        fields.Visit(ref Arguments);
+        fields.Visit(ref Cause);
+        fields.Visit(ref Context);
         fields.Visit(ref Details);
-        bool hides = SuppressContext;
-        fields.Visit(ref hides);
-        SuppressContext = hides;
+        fields.Visit(ref SuppressContext);
         Traceback ??= [];
-        int count = Traceback.Count;
-        fields.Visit(ref count);
+        int count = fields.Visit(Traceback.Count);
         for (int index = 0; index < count; index++)
         {
             (int function, int instruction) = fields.IsReading ? default : Traceback[index];

@@ -41,13 +41,13 @@ internal sealed class FunctionObject : HeapObject
     }
 
     /// <summary>The defaults of keyword-only parameters, or null.</summary>
-    public DictObject? KeywordDefaults { get; internal set; }
+    public DictObject? KeywordDefaults;
 
     /// <summary><c>__doc__</c> and <c>__module__</c>, if the program has changed them.</summary>
-    internal DictObject? Details { get; set; }
+    internal DictObject? Details;
 
     /// <summary>The annotations dict, a function that computes it on first access, or an unbound value.</summary>
-    public Value Annotate { get; internal set; }
+    public Value Annotate;
 
     /// <summary>The variables captured from enclosing functions.</summary>
     [Bounded("Each has one of at most 255 registers.")]
@@ -84,20 +84,12 @@ internal sealed class FunctionObject : HeapObject
         fields.Visit(ref _name);
         fields.Visit(ref _qualifiedName);
         TupleObject? defaults = Defaults;
-        DictObject? keywords = KeywordDefaults;
-        Value annotate = Annotate;
-        DictObject? details = Details;
-        fields.Visit(ref details);
+        fields.Visit(ref Details);
         fields.Visit(ref defaults);
-        fields.Visit(ref keywords);
-        fields.Visit(ref annotate);
+        fields.Visit(ref KeywordDefaults);
+        fields.Visit(ref Annotate);
         if (fields.IsReading)
-        {
-            Details = details;
-            Defaults = defaults!;
-            KeywordDefaults = keywords;
-            Annotate = annotate;
-        }
+            Defaults = defaults;
         Cells ??= Code.Captures.Length == 0 ? [] : new CellObject[Code.Captures.Length];
         foreach (ref CellObject cell in Cells.AsSpan())
             fields.Visit(ref cell!);

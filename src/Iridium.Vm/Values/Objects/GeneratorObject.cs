@@ -36,12 +36,12 @@ internal sealed class GeneratorObject : HeapObject
     /// </summary>
     internal static ClassObject IteratorType { get; } = new("iterator", "itertools", Classes.Object);
 
-    public bool IsRunning { get; internal set; }
+    public bool IsRunning;
 
-    public bool IsCompleted { get; internal set; }
+    public bool IsCompleted;
 
     /// <summary>The exception that the generator was handling when it yielded.</summary>
-    internal ExceptionObject? Handled { get; set; }
+    internal ExceptionObject? Handled;
 
     /// <summary>What a suspended generator awaits or delegates to; otherwise None.</summary>
     internal unsafe Value Awaited =>
@@ -81,15 +81,9 @@ internal sealed class GeneratorObject : HeapObject
     internal override void Visit(IFieldVisitor fields)
     {
         ((ObjectVisitor)fields).Visit(ref Body);
-        bool isRunning = IsRunning;
-        bool isCompleted = IsCompleted;
-        ExceptionObject? handled = Handled;
-        fields.Visit(ref isRunning);
-        fields.Visit(ref isCompleted);
-        fields.Visit(ref handled);
-        IsRunning = isRunning;
-        IsCompleted = isCompleted;
-        Handled = handled;
+        fields.Visit(ref IsRunning);
+        fields.Visit(ref IsCompleted);
+        fields.Visit(ref Handled);
         fields.Visit(ref HasStarted);
         fields.Visit(ref Instruction);
         // While the generator runs, its registers are in a frame.

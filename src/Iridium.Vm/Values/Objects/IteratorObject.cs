@@ -407,14 +407,10 @@ internal sealed class IteratorObject : HeapObject
 
     internal override void Visit(IFieldVisitor fields)
     {
-        int kind = (int)Kind;
-        Value source = Source;
-        fields.Visit(ref kind);
-        fields.Visit(ref source);
+        Kind = (IteratorKind)fields.Visit((int)Kind);
+        fields.Visit(ref Source);
         fields.Visit(ref Position);
         fields.Visit(ref Expected);
         fields.Visit(ref Step);
-        Kind = (IteratorKind)kind;
-        Source = source;
     }
 }

@@ -48,23 +48,16 @@ internal abstract class LibraryObject(ClassObject @class) : HeapObject(@class)
     internal virtual ReadOnlySpan<Value> CopiedItems(Meter meter) => [];
 
     /// <summary>Computes the hash. By default, an object is hashed by identity.</summary>
-    /// <returns>False if user code is needed to decide.</returns>
-    public virtual bool TryHash(Heap heap, int seed, out long hash)
-    {
-        hash = PlainData.HashIdentity(heap, this);
-        return true;
-    }
+    /// <returns>Null if user code is needed to compute it.</returns>
+    public virtual long? Hash(Heap heap, int seed) => PlainData.HashIdentity(heap, this);
 
     /// <summary>
     /// Compares for equality. By default, an object equals itself, and those that
     /// <see cref="HeapObject.CompareFreely"/> finds equal.
     /// </summary>
-    /// <returns>False if user code is needed to decide.</returns>
-    public virtual bool TryEquals(Heap heap, Value other, out bool equal)
-    {
-        equal = other.Ref is HeapObject item && (item == this || CompareFreely(item) == 0);
-        return true;
-    }
+    /// <returns>Null if user code is needed to decide.</returns>
+    public virtual bool? IsEqual(Heap heap, Value other) =>
+        other.Ref is HeapObject item && (item == this || CompareFreely(item) == 0);
 
     /// <summary>
     /// Compares for ordering. <paramref name="order"/> is negative, zero or positive, or 2 if the values are unordered,

@@ -21,9 +21,9 @@ internal sealed class ModuleObject : HeapObject
     }
 
     [Bounded("It comes from the image or the library, or ModuleMembers.MaxNameLength limits it.")]
-    public string Name { get; internal set; }
+    public string Name;
 
-    internal int Number { get; set; }
+    internal int Number;
 
     internal bool IsLibrary => Number < 0;
 
@@ -35,11 +35,7 @@ internal sealed class ModuleObject : HeapObject
 
     internal override void Visit(IFieldVisitor fields)
     {
-        string? name = Name;
-        int number = Number;
-        fields.Visit(ref name);
-        fields.Visit(ref number);
-        Name = name!;
-        Number = number;
+        fields.Visit(ref Name);
+        fields.Visit(ref Number);
     }
 }

@@ -3,6 +3,11 @@ namespace Iridium.Vm.Values;
 /// <summary>A <c>range</c> whose values fit in 64 bits.</summary>
 internal sealed class RangeObject : HeapObject
 {
+    private long _start;
+    private long _stop;
+    private long _step;
+    private long _count;
+
     /// <summary>Creates a range.</summary>
     /// <param name="start">The first number.</param>
     /// <param name="stop">The exclusive end.</param>
@@ -11,28 +16,28 @@ internal sealed class RangeObject : HeapObject
         : base(Classes.Range)
     {
         ArgumentOutOfRangeException.ThrowIfZero(step);
-        Start = start;
-        Stop = stop;
-        Step = step;
+        _start = start;
+        _stop = stop;
+        _step = step;
         if (step == 1 && start >= 0)
         {
-            Count = stop > start ? stop - start : 0;
+            _count = stop > start ? stop - start : 0;
             return;
         }
         // Unsigned arithmetic holds every distance. Int128 would keep this from being precompiled.
         (ulong distance, ulong stride) =
             step > 0 ? ((ulong)(stop - start), (ulong)step) : ((ulong)(start - stop), (ulong)-step);
-        Count =
+        _count =
             (step > 0 ? stop <= start : start <= stop) ? 0 : (long)Math.Min((distance - 1) / stride + 1, long.MaxValue);
     }
 
-    public long Start { get; private set; }
+    public long Start => _start;
 
-    public long Stop { get; private set; }
+    public long Stop => _stop;
 
-    public long Step { get; private set; }
+    public long Step => _step;
 
-    public long Count { get; private set; }
+    public long Count => _count;
 
     public long this[long index] => Start + index * Step;
 
@@ -40,17 +45,9 @@ internal sealed class RangeObject : HeapObject
 
     internal override void Visit(IFieldVisitor fields)
     {
-        long start = Start;
-        long stop = Stop;
-        long step = Step;
-        long count = Count;
-        fields.Visit(ref start);
-        fields.Visit(ref stop);
-        fields.Visit(ref step);
-        fields.Visit(ref count);
-        Start = start;
-        Stop = stop;
-        Step = step;
-        Count = count;
+        fields.Visit(ref _start);
+        fields.Visit(ref _stop);
+        fields.Visit(ref _step);
+        fields.Visit(ref _count);
     }
 }

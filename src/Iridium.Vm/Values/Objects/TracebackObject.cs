@@ -14,18 +14,13 @@ internal sealed class TracebackObject(ExceptionObject exception) : LibraryObject
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _exception);
 
-    public override bool TryHash(Heap heap, int seed, out long hash)
-    {
-        hash = 0;
-        return true;
-    }
+    public override long? Hash(Heap heap, int seed) => 0;
 
-    public override bool TryEquals(Heap heap, Value other, out bool equal)
+    public override bool? IsEqual(Heap heap, Value other)
     {
         heap.Meter.Work(Exception.Traceback.Count / 8);
-        equal =
-            other.Ref is TracebackObject traceback && traceback.Exception.Traceback.SequenceEqual(Exception.Traceback);
-        return true;
+        return other.Ref is TracebackObject traceback
+            && traceback.Exception.Traceback.SequenceEqual(Exception.Traceback);
     }
 
     private static ExceptionObject Of(ref NativeCall call) => call.Object<TracebackObject>(0).Exception;

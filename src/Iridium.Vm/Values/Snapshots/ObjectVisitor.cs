@@ -49,4 +49,6 @@ internal abstract class ObjectVisitor(ValueMachine machine) : IFieldVisitor
 
     public void Visit<T>([NotNullIfNotNull(nameof(field))] ref T? field)
         where T : HeapObject => ((IFieldVisitor)this).Visit(ref field);
+
+    public int Visit(int number) => ((IFieldVisitor)this).Visit(number);
 }

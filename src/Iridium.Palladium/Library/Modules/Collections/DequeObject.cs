@@ -54,23 +54,20 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
         Changes = 0;
     }
 
-    public override bool TryHash(Heap heap, int seed, out long hash) =>
-        throw ProgramErrors.Type("unhashable type: 'collections.deque'");
+    public override long? Hash(Heap heap, int seed) => throw ProgramErrors.Type("unhashable type: 'collections.deque'");
 
-    public override bool TryEquals(Heap heap, Value other, out bool equal)
+    public override bool? IsEqual(Heap heap, Value other)
     {
-        equal = false;
         if (other.Ref is not DequeObject deque || deque.Count != Count)
-            return true;
+            return false;
         for (int index = 0; index < Count; index++)
         {
             heap.Meter.Work(1);
             if (!PlainData.TryEquals(heap, this[index], deque[index], out bool same))
-                return false;
+                return null;
             if (!same)
-                return true;
+                return false;
         }
-        equal = true;
         return true;
     }
 

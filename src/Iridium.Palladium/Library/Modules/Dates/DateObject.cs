@@ -92,11 +92,7 @@ internal sealed class DateObject(int dayNumber) : DayObject(Type)
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _day);
 
-    public override bool TryHash(Heap heap, int seed, out long hash)
-    {
-        hash = _day * 7919L;
-        return true;
-    }
+    public override long? Hash(Heap heap, int seed) => _day * 7919L;
 
     internal override int CompareFreely(HeapObject other) =>
         other is DateObject date ? _day.CompareTo(date._day) : Unordered;

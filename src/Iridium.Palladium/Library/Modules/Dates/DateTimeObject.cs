@@ -64,28 +64,21 @@ internal sealed class DateTimeObject(long microseconds, ZoneObject? zone = null,
         fields.Visit(ref _isSecond);
     }
 
-    public override bool TryHash(Heap heap, int seed, out long hash)
+    public override long? Hash(Heap heap, int seed)
     {
         ChargeForOffsets(heap.Meter, 1);
-        hash = _microseconds - ((_isSecond ? _zone?.OffsetOfOtherFold(_microseconds, true) : Offset) ?? 0);
-        return true;
+        return _microseconds - ((_isSecond ? _zone?.OffsetOfOtherFold(_microseconds, true) : Offset) ?? 0);
     }
 
-    public override bool TryEquals(Heap heap, Value other, out bool equal)
+    public override bool? IsEqual(Heap heap, Value other)
     {
-        equal = false;
         if (other.Ref is not DateTimeObject moment)
-            return true;
+            return false;
         if (ZoneObject.AreSame(_zone, moment._zone))
-            equal = moment._microseconds == _microseconds;
-        else
-        {
-            ChargeForOffsets(heap.Meter, 2);
-            moment.ChargeForOffsets(heap.Meter, 2);
-            equal =
-                moment.Offset.HasValue == Offset.HasValue && moment.Utc == Utc && !IsAmbiguous && !moment.IsAmbiguous;
-        }
-        return true;
+            return moment._microseconds == _microseconds;
+        ChargeForOffsets(heap.Meter, 2);
+        moment.ChargeForOffsets(heap.Meter, 2);
+        return moment.Offset.HasValue == Offset.HasValue && moment.Utc == Utc && !IsAmbiguous && !moment.IsAmbiguous;
     }
 
     internal override int CompareFreely(HeapObject other) =>

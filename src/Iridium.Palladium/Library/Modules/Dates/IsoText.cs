@@ -15,9 +15,6 @@ internal static class IsoText
             moment.Offset is { } offset ? Offset(offset) : ""
         );
 
-    public static string Of(DateTimeObject moment, char separator, string precision) =>
-        Of(moment, separator.ToString(), precision);
-
     /// <param name="microseconds">The time since midnight.</param>
     /// <param name="precision">Python's <c>timespec</c>.</param>
     /// <exception cref="ProgramError">The precision is unknown.</exception>

@@ -65,11 +65,7 @@ internal sealed class TimeDeltaObject() : LibraryObject(Type)
         fields.Visit(ref _microseconds);
     }
 
-    public override bool TryHash(Heap heap, int seed, out long hash)
-    {
-        hash = HashCode(Total);
-        return true;
-    }
+    public override long? Hash(Heap heap, int seed) => HashCode(Total);
 
     /// <summary>It starts from the hash of the integer, which is its remainder by a prime.</summary>
     public static long HashCode(Int128 microseconds) =>

@@ -43,17 +43,9 @@ internal sealed class TimeObject(long microseconds, ZoneObject? zone = null, boo
         fields.Visit(ref _isSecond);
     }
 
-    public override bool TryHash(Heap heap, int seed, out long hash)
-    {
-        hash = _microseconds - (Offset ?? 0);
-        return true;
-    }
+    public override long? Hash(Heap heap, int seed) => _microseconds - (Offset ?? 0);
 
-    public override bool TryEquals(Heap heap, Value other, out bool equal)
-    {
-        equal = other.Ref is TimeObject clock && Compare(clock) == 0;
-        return true;
-    }
+    public override bool? IsEqual(Heap heap, Value other) => other.Ref is TimeObject clock && Compare(clock) == 0;
 
     public override bool TryCompare(Heap heap, Value other, out int order)
     {

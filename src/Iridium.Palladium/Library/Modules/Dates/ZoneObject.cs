@@ -73,17 +73,9 @@ internal sealed class FixedZone(long offset, string? name) : ZoneObject(Type)
         fields.Visit(ref _name);
     }
 
-    public override bool TryHash(Heap heap, int seed, out long hash)
-    {
-        hash = PlainData.HashInteger(_offset);
-        return true;
-    }
+    public override long? Hash(Heap heap, int seed) => PlainData.HashInteger(_offset);
 
-    public override bool TryEquals(Heap heap, Value other, out bool equal)
-    {
-        equal = other.Ref is FixedZone zone && zone._offset == _offset;
-        return true;
-    }
+    public override bool? IsEqual(Heap heap, Value other) => other.Ref is FixedZone zone && zone._offset == _offset;
 }
 
 /// <summary>A <c>ZoneInfo</c>: a region with its offset history, from the bundled time zone database.</summary>
@@ -118,15 +110,7 @@ internal sealed class RegionZone() : ZoneObject(Type)
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _key);
 
-    public override bool TryHash(Heap heap, int seed, out long hash)
-    {
-        hash = PlainData.HashString(Key, seed);
-        return true;
-    }
+    public override long? Hash(Heap heap, int seed) => PlainData.HashString(Key, seed);
 
-    public override bool TryEquals(Heap heap, Value other, out bool equal)
-    {
-        equal = other.Ref is RegionZone zone && zone.Key == Key;
-        return true;
-    }
+    public override bool? IsEqual(Heap heap, Value other) => other.Ref is RegionZone zone && zone.Key == Key;
 }

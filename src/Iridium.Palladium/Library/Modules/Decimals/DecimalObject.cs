@@ -191,19 +191,15 @@ internal sealed class DecimalObject : LibraryObject
     }
 
     [Bounded("Charge covers one pass over the digits, and the other operands are single words.")]
-    public override bool TryHash(Heap heap, int seed, out long hash)
+    public override long? Hash(Heap heap, int seed)
     {
         // The same as that of an equal int or float.
         if (Kind == DecimalKind.SignalingNan)
             throw ProgramErrors.Type("Cannot hash a signaling NaN value");
         if (!IsFinite)
-        {
-            hash =
-                IsNan ? PlainData.HashIdentity(heap, this)
+            return IsNan ? PlainData.HashIdentity(heap, this)
                 : IsNegative ? -314159
                 : 314159;
-            return true;
-        }
         if (SmallDigits >= 0 && Exponent is <= 0 and >= -18)
         {
             const ulong modulus = (1UL << 61) - 1,
@@ -212,17 +208,15 @@ internal sealed class DecimalObject : LibraryObject
             ulong residue = (ulong)SmallDigits;
             for (long place = Exponent; place < 0; place++)
                 residue = (ulong)((UInt128)residue * tenth % modulus);
-            hash = PlainData.HashInteger(IsNegative ? -(long)residue : (long)residue);
-            return true;
+            return PlainData.HashInteger(IsNegative ? -(long)residue : (long)residue);
         }
         BigInteger exponent = Exponent >= 0 ? Exponent : Modulus - 1 - -Exponent % (Modulus - 1);
         BigInteger power = IntegerArithmetic.Power(heap.Meter, 10, exponent, Modulus);
         var result = (long)(Charge(heap.Meter).Digits % Modulus * power % Modulus);
-        hash = PlainData.HashInteger(IsNegative ? -result : result);
-        return true;
+        return PlainData.HashInteger(IsNegative ? -result : result);
     }
 
-    public override bool TryEquals(Heap heap, Value other, out bool equal)
+    public override bool? IsEqual(Heap heap, Value other)
     {
         if (other.Ref is ComplexObject { Number.Imaginary: 0 } complex)
             other = complex.Number.Real;
@@ -233,8 +227,7 @@ internal sealed class DecimalObject : LibraryObject
             || other.Ref is DecimalObject { Kind: DecimalKind.SignalingNan };
         if (hasSignalingNan)
             ContextOf(heap).Signal("InvalidOperation");
-        equal = Of(other) is { } number && Compare(Charge(heap.Meter), number.Charge(heap.Meter)) == 0;
-        return true;
+        return Of(other) is { } number && Compare(Charge(heap.Meter), number.Charge(heap.Meter)) == 0;
     }
 
     internal override int CompareFreely(HeapObject other) =>

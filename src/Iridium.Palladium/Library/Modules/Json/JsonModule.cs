@@ -41,7 +41,7 @@ internal static class JsonModule
             {
                 [JsonError.Class] = new()
                 {
-                    { "__new__", "cls, /, *args, **kwargs", ProgramErrors.Construct },
+                    { "__new__", "cls, /, *args, **kwargs", ExceptionMembers.Construct },
                     { "__init__", "self, msg, doc, pos", FillError },
                 },
                 [JsonReader.Type] = new()

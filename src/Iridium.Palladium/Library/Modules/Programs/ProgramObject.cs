@@ -32,12 +32,11 @@ internal sealed class ProgramObject(string name) : LibraryObject(Type), ICompoun
 
     public void AddParts(Parts parts) => parts.Add("<program ").Add(Name).Add(">");
 
-    public override bool TryHash(Heap heap, int seed, out long hash) => PlainData.TryHash(heap, Name, seed, out hash);
+    public override long? Hash(Heap heap, int seed) => PlainData.TryHash(heap, Name, seed, out long hash) ? hash : null;
 
-    public override bool TryEquals(Heap heap, Value other, out bool equal)
+    public override bool? IsEqual(Heap heap, Value other)
     {
         heap.Meter.Scan<char>(Name.Length);
-        equal = other.Ref is ProgramObject program && program.Name == Name;
-        return true;
+        return other.Ref is ProgramObject program && program.Name == Name;
     }
 }

@@ -82,16 +82,13 @@ internal sealed class PatternObject(Value source, RegexFlags flags) : LibraryObj
         fields.Visit(ref _flags);
     }
 
-    public override bool TryHash(Heap heap, int seed, out long hash) =>
-        PlainData.TryHash(heap, _source, seed, out hash);
+    public override long? Hash(Heap heap, int seed) =>
+        PlainData.TryHash(heap, _source, seed, out long hash) ? hash : null;
 
-    public override bool TryEquals(Heap heap, Value other, out bool equal)
-    {
-        equal = false;
-        return other.Ref is not PatternObject pattern
-            || pattern.Program.Flags != Program.Flags
-            || PlainData.TryEquals(heap, _source, pattern._source, out equal);
-    }
+    public override bool? IsEqual(Heap heap, Value other) =>
+        other.Ref is not PatternObject pattern || pattern.Program.Flags != Program.Flags ? false
+        : PlainData.TryEquals(heap, _source, pattern._source, out bool equal) ? equal
+        : null;
 
     /// <summary>Formats as <c>re.compile('a+', re.IGNORECASE)</c>.</summary>
     [Bounded("Literals.Of truncates the pattern.")]

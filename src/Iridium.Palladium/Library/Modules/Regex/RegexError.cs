@@ -13,7 +13,7 @@ internal static class RegexError
     public static MemberTable Table { get; } =
         new()
         {
-            { "__new__", "cls, *args, **kwargs", ProgramErrors.Construct },
+            { "__new__", "cls, *args, **kwargs", ExceptionMembers.Construct },
             { "__init__", "self, msg, pattern=None, pos=None", Initialize },
         };
 

@@ -127,20 +127,17 @@ internal sealed class MemoryView() : LibraryObject(Type)
         fields.Visit(ref _isReadOnly);
     }
 
-    public override bool TryHash(Heap heap, int seed, out long hash) =>
+    public override long? Hash(Heap heap, int seed) =>
         !_isReadOnly || Storage is not null ? throw ProgramErrors.Value("cannot hash writable memoryview object")
         : _format is not ('B' or 'b' or 'c')
             ? throw ProgramErrors.Value("memoryview: hashing is restricted to formats 'B', 'b' or 'c'")
-        : PlainData.TryHash(heap, ToBytes(heap.Meter), seed, out hash);
+        : PlainData.TryHash(heap, ToBytes(heap.Meter), seed, out long hash) ? hash
+        : null;
 
-    public override bool TryEquals(Heap heap, Value other, out bool equal)
-    {
-        equal =
-            !_owner.IsBound || other.Ref is MemoryView { _owner.IsBound: false }
-                ? ReferenceEquals(this, other.Ref)
-                : Of(other) is { } view && _count == view._count && HasItemsOf(heap, view);
-        return true;
-    }
+    public override bool? IsEqual(Heap heap, Value other) =>
+        !_owner.IsBound || other.Ref is MemoryView { _owner.IsBound: false }
+            ? ReferenceEquals(this, other.Ref)
+            : Of(other) is { } view && _count == view._count && HasItemsOf(heap, view);
 
     private bool HasItemsOf(Heap heap, MemoryView other)
     {

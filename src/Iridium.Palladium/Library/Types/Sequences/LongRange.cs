@@ -85,23 +85,17 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
         parts.Add(")");
     }
 
-    public override bool TryHash(Heap heap, int seed, out long hash)
+    public override long? Hash(Heap heap, int seed)
     {
         long count = PlainData.HashInteger(Charge(heap.Meter).Count);
         var parts = new TupleObject(count, Count > 0 ? _start : Value.None, Count > 1 ? _step : Value.None);
-        return PlainData.TryHash(heap, parts, seed, out hash);
+        return PlainData.TryHash(heap, parts, seed, out long hash) ? hash : null;
     }
 
-    public override bool TryEquals(Heap heap, Value other, out bool equal)
-    {
-        equal =
-            other.Ref is LongRange range
-            && Charge(heap.Meter).Count == range.Charge(heap.Meter).Count
-            && (
-                Count.IsZero || Bounds.Start == range.Bounds.Start && (Count.IsOne || Bounds.Step == range.Bounds.Step)
-            );
-        return true;
-    }
+    public override bool? IsEqual(Heap heap, Value other) =>
+        other.Ref is LongRange range
+        && Charge(heap.Meter).Count == range.Charge(heap.Meter).Count
+        && (Count.IsZero || Bounds.Start == range.Bounds.Start && (Count.IsOne || Bounds.Step == range.Bounds.Step));
 
     [ChargedByCaller("A division and a multiplication by the step; see Charge.")]
     private LongRange Reversed(ref NativeCall call) =>
