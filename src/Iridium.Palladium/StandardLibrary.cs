@@ -99,7 +99,7 @@ internal sealed class StandardLibrary : ILibrary
             ? UnsupportedApis.Note
             : null;
 
-    /// <summary>The member tables of built-in types. Later entries override earlier ones.</summary>
+    /// <summary>The member tables of built-in types. A type can have several.</summary>
     [Bounded("It builds a static table.")]
     private static IEnumerable<(ClassObject Type, MemberTable Table)> Tables() =>
         [
@@ -139,7 +139,6 @@ internal sealed class StandardLibrary : ILibrary
             (MemoryView.Type, MemoryView.Table),
             (RunningTotal.Type, RunningTotal.Members),
             (FirstItemsIterator.Type, []),
-            (LongRange.Type, []),
             .. IteratorObject.Types.Select(type => (type, new MemberTable())),
             .. Iterators().Select(type => (type, GeneratorMembers.NativeIteratorTable)),
             .. Generic().Select(type => (type, GenericAlias.Subscriptable)),

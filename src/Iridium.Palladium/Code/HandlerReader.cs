@@ -64,7 +64,7 @@ internal sealed class HandlerReader(SourceModule module, ImmutableArray<Setting>
         var published = new Lazy<string[]>(() =>
             [.. new HandlerReader(module).PublishedTypes().Distinct().Take(Handler.Max)]
         );
-        foreach ((Handler handler, Span span) in Read(module))
+        foreach ((Handler handler, Span span) in new HandlerReader(module).Read())
         {
             declared ??= DeclaredIn(findHost()?.Text ?? "");
             string[] known = EventNames.IsSystem(handler.Pattern)
@@ -117,7 +117,7 @@ internal sealed class HandlerReader(SourceModule module, ImmutableArray<Setting>
     {
         if (host is null or { EventSignatures: [] })
             return null;
-        string events = Linkage.HostSignatures.FormatMethods(host.EventsOf(Read(module).Select(one => one.Handler)));
+        string events = Linkage.HostSignatures.FormatMethods(host.EventsOf(new HandlerReader(module).ReadAll()));
         return events.Length == 0 ? null : events;
     }
 
@@ -132,8 +132,6 @@ internal sealed class HandlerReader(SourceModule module, ImmutableArray<Setting>
         );
         return events.Length == 0 ? null : events;
     }
-
-    private static List<(Handler Handler, Span Span)> Read(SourceModule module) => new HandlerReader(module).Read();
 
     private List<(Handler Handler, Span Span)> Read()
     {

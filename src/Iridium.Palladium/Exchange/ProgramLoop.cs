@@ -138,18 +138,16 @@ internal sealed class ProgramLoop
     /// <summary>
     /// Whether the executing task is that of <see cref="CurrentCall"/> itself, and not one that it has created.
     /// </summary>
-    public bool IsInTaskOfCall => Instance?.GetAttribute("_current").Ref is InstanceObject task && IsTaskOfCall(task);
+    public bool IsInTaskOfCall => CurrentTask is { } task && IsTaskOfCall(task);
 
     /// <summary>Whether a timer has fired that the executing task or its call had set for an hour or more.</summary>
-    public bool HasSlept =>
-        Instance?.GetAttribute("_current").Ref is InstanceObject task
-        && task.GetAttribute("_has_slept") is { IsBoolean: true, Bits: not 0 };
+    public bool HasSlept => CurrentTask?.GetAttribute("_has_slept") is { IsBoolean: true, Bits: not 0 };
 
     /// <summary>Sets <see cref="HasSlept"/>, for a sleep that blocks.</summary>
     /// <returns>False if no task is executing.</returns>
     public bool TryNoteSleep()
     {
-        if (Instance?.GetAttribute("_current").Ref is not InstanceObject task)
+        if (CurrentTask is not { } task)
             return false;
         task.SetAttribute(Heap.Unlimited(), "_has_slept", true);
         return true;
@@ -179,8 +177,10 @@ internal sealed class ProgramLoop
     /// <summary>Returns the coroutine that awaits the <c>gather()</c> of the executing task, if any.</summary>
     public GeneratorObject? FindGatherer()
     {
-        var task = Instance?.GetAttribute("_current").Ref as InstanceObject;
-        if (task?.GetAttribute("_waiter").Ref is not InstanceObject outer || !outer.GetAttribute("_children").IsBound)
+        if (
+            CurrentTask?.GetAttribute("_waiter").Ref is not InstanceObject outer
+            || !outer.GetAttribute("_children").IsBound
+        )
             return null;
         int visits = MaxWaiters;
         var frame = TaskThatAwaits(outer, ref visits)?.GetAttribute("_coro").Ref as GeneratorObject;
@@ -256,37 +256,24 @@ internal sealed class ProgramLoop
     /// <summary>Starts a step. Run the machine afterwards.</summary>
     public void Begin(LoopStep step, long argument)
     {
-        switch (step)
+        if (step == LoopStep.Run)
+            NoteChange();
+        (string Function, Value[] Arguments) entry = step switch
         {
-            case LoopStep.Adopt:
-                Call("adopt", argument, Values.Result);
-                break;
-            case LoopStep.Run:
-                NoteChange();
-                Call("step");
-                break;
-            case LoopStep.Fire:
-                Call("fire", argument / 1e6);
-                break;
-            case LoopStep.Deliver:
-                Call("deliver", argument);
-                break;
-            case LoopStep.Cancel:
-                Call("cancel", argument);
-                break;
-            case LoopStep.Drop:
-                Call("drop", argument);
-                break;
-            case LoopStep.Check or LoopStep.WakeAll:
-                Call("check", step == LoopStep.WakeAll);
-                break;
-            case LoopStep.CancelAll:
-                Call("cancel_all");
-                break;
-            default:
-                Call("abort");
-                break;
-        }
+            LoopStep.Adopt => ("adopt", [argument, Values.Result]),
+            LoopStep.Run => ("step", []),
+            LoopStep.Fire => ("fire", [argument / 1e6]),
+            LoopStep.Deliver => ("deliver", [argument]),
+            LoopStep.Cancel => ("cancel", [argument]),
+            LoopStep.Drop => ("drop", [argument]),
+            LoopStep.Check or LoopStep.WakeAll => ("check", [step == LoopStep.WakeAll]),
+            LoopStep.CancelAll => ("cancel_all", []),
+            _ => ("abort", []),
+        };
+        if (Variable(TasksModule.StepsModule, entry.Function) is { IsBound: true } imported)
+            _machine.Begin(imported, entry.Arguments);
+        else
+            _machine.Begin(Values.Prelude.Get(TasksModule.Entry), [entry.Function, .. entry.Arguments]);
     }
 
     /// <summary>
@@ -422,14 +409,6 @@ internal sealed class ProgramLoop
     }
 
     private object? PendingWork(string attribute) => Instance?.GetAttribute(attribute).Ref;
-
-    private void Call(string function, params ReadOnlySpan<Value> arguments)
-    {
-        if (Variable(TasksModule.StepsModule, function) is { IsBound: true } imported)
-            _machine.Begin(imported, arguments);
-        else
-            _machine.Begin(Values.Prelude.Get(TasksModule.Entry), [function, .. arguments]);
-    }
 
     private int SlotOf(string module, string name) => Values.Program.SlotInLibrary(module, name);
 

@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>The attributes and string conversion of exceptions.</summary>
+/// <summary>The attributes of exceptions. The library formats them.</summary>
 internal static class ExceptionMembers
 {
     private const int NoArgument = int.MaxValue;
@@ -41,8 +41,6 @@ internal static class ExceptionMembers
             },
             { "with_traceback", "self, traceback, /", SetTraceback },
             { "add_note", "self, note, /", AddNote },
-            { "__str__", "self, /", ToText },
-            { "__repr__", "self, /", static (ref call) => call.Defer("represent_exception", call[0]) },
         };
 
     public static MemberTable NameTable { get; } = Details(("name", NoArgument));
@@ -68,14 +66,7 @@ internal static class ExceptionMembers
         new()
         {
             // Show the key's repr, because an empty string would be invisible.
-            {
-                "__str__",
-                "self, /",
-                static (ref call) =>
-                    Self(ref call).Arguments is { Count: 1 } arguments
-                        ? call.Call(call.Machine.BuiltIn("repr"), arguments[0])
-                        : ToText(ref call)
-            },
+            { "__str__", "self, /", DescribeKey },
         };
 
     public static MemberTable StopIterationTable { get; } = Details(("value", 0));
@@ -276,16 +267,13 @@ internal static class ExceptionMembers
         return Value.None;
     }
 
-    private static Value ToText(ref NativeCall call)
-    {
-        TupleObject arguments = Self(ref call).Arguments;
-        return arguments.Count switch
+    private static Value DescribeKey(ref NativeCall call) =>
+        Self(ref call).Arguments switch
         {
-            0 => "",
-            1 => call.Call(Classes.Str, arguments[0]),
-            _ => call.Call(Classes.Str, arguments),
+            { Count: 0 } => "",
+            { Count: 1 } key => call.Call(call.Machine.BuiltIn("repr"), key[0]),
+            var several => call.Call(Classes.Str, several),
         };
-    }
 
     /// <summary>Sets the fields of a SyntaxError from its second argument.</summary>
     internal static void SetLocation(ValueMachine machine, ExceptionObject exception, TupleObject place)

@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>The members of <c>object</c>, including default attribute access.</summary>
+/// <summary>The members of <c>object</c>, including default attribute access. The library formats objects.</summary>
 internal static class ObjectMembers
 {
     public static MemberTable Table { get; } =
@@ -18,9 +18,6 @@ internal static class ObjectMembers
             { "__gt__", "self, other, /", static (ref call) => Order(ref call, ">") },
             { "__ge__", "self, other, /", static (ref call) => Order(ref call, ">=") },
             { "__hash__", "self, /", Hash },
-            { "__repr__", "self, /", Represent },
-            { "__str__", "self, /", ToText },
-            { "__format__", "self, format_spec, /", Format },
             { "__dir__", "self, /", static (ref call) => call.Machine.Introspection.ListNames(call[0]) },
             {
                 "__init_subclass__",
@@ -149,24 +146,6 @@ internal static class ObjectMembers
             return content;
         return call[0].Ref is HeapObject one ? PlainData.HashIdentity(call.Heap, one) : 0;
     }
-
-    private static Value Represent(ref NativeCall call)
-    {
-        ClassObject type = Classes.Of(call[0]);
-        string module = type.Module is "builtins" or "" ? "" : $"{type.Module}.";
-        return call.NewString(
-            $"<{module}{type.QualifiedName} object at 0x{call.Machine.Introspection.IdentityOf(call[0]):x}>"
-        );
-    }
-
-    /// <summary>The default <c>str</c> is <c>repr</c>.</summary>
-    private static Value ToText(ref NativeCall call) =>
-        call.Call(call.Machine.Members.FindMember(call[0], "__repr__"), call[0]);
-
-    private static Value Format(ref NativeCall call) =>
-        call.String(1).Length == 0
-            ? call.Call(Classes.Str, call[0])
-            : call.TypeError($"unsupported format string passed to {call[0].TypeName}.__format__");
 
     private static Value Subclass(ref NativeCall call) =>
         call.Object<DictObject>(1).Count == 0

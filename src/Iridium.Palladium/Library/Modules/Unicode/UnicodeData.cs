@@ -34,11 +34,7 @@ internal sealed class UnicodeData
         _properties = Array.ConvertAll(runs, run =>
         {
             string text = run[(run.IndexOf(' ') + 1)..];
-            if (!known.TryGetValue(text, out Properties? found))
-            {
-                found = Properties.Of(text.Split(' '));
-                known[text] = found;
-            }
+            Properties found = known.GetOrAdd(text, static row => Properties.Of(row.Split(' ')));
             return found;
         });
     }
