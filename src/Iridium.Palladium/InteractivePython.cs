@@ -35,7 +35,6 @@ internal sealed class InteractivePython
     private int _lines;
 
     /// <summary>Creates an empty session.</summary>
-    /// <param name="limits">The machine's limits.</param>
     /// <param name="id">The machine's identifier in events.</param>
     public InteractivePython(Vm.Isa.Limits? limits = null, Guid id = default)
     {
@@ -200,7 +199,6 @@ internal sealed class InteractivePython
     }
 
     /// <summary>Whether the last statement can continue on further lines.</summary>
-    /// <param name="tokens">The tokens of all lines.</param>
     /// <param name="isDecorated">Whether the statement is a decorator whose function has not been entered yet.</param>
     private static bool EndsInBlock(Token[] tokens, out bool isDecorated)
     {

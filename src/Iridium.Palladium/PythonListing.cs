@@ -12,7 +12,6 @@ namespace Iridium.Palladium;
 internal static class PythonListing
 {
     /// <summary>Returns the listing.</summary>
-    /// <param name="image">The program.</param>
     /// <param name="marked">The address of the next instruction.</param>
     /// <param name="breakpoints">The addresses to mark with a star.</param>
     /// <returns>Null if the image was not compiled from Python.</returns>

@@ -3,7 +3,6 @@ namespace Iridium.Palladium;
 /// <summary>The result of one test.</summary>
 /// <param name="Name">The name in pytest's format, such as <c>test_sum</c> or <c>TestCart::test_add[2-3]</c>.</param>
 /// <param name="Message">The exception or limit that failed the test, or null if it passed or was skipped.</param>
-/// <param name="Traceback">The traceback of the failure.</param>
 /// <param name="Output">The test's captured output.</param>
 internal sealed record TestOutcome(string Name, string? Message, string? Traceback, string Output)
 {

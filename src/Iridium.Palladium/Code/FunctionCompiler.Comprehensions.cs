@@ -110,8 +110,6 @@ internal sealed partial class FunctionCompiler
     }
 
     /// <summary>Emits the loop for one clause, with the later clauses nested inside.</summary>
-    /// <param name="comprehension">The comprehension.</param>
-    /// <param name="number">The index of the clause.</param>
     /// <param name="iterator">The register with the clause's iterator.</param>
     /// <param name="writeElement">Emits the body of the innermost loop.</param>
     private void WriteClause(Expression.Comprehension comprehension, int number, int iterator, Action writeElement)

@@ -43,7 +43,6 @@ internal sealed partial class FunctionCompiler
     }
 
     /// <summary>Exits all blocks inside a loop, or in the whole function, innermost first.</summary>
-    /// <param name="exit">The kind of exit.</param>
     /// <param name="loop">The loop to break or continue, or null for a return.</param>
     /// <param name="result">The register with the return value.</param>
     private void Leave(Exit exit, ControlBlock.Loop? loop, int result)
@@ -305,7 +304,6 @@ internal sealed partial class FunctionCompiler
     }
 
     /// <summary>Calls the <c>__exit__</c> of a <c>with</c>.</summary>
-    /// <param name="with">The block.</param>
     /// <param name="exception">The register with the exception that ended it, or -1.</param>
     /// <returns>The register with the result, above all registers in use.</returns>
     private int CallExit(ControlBlock.With with, int exception)

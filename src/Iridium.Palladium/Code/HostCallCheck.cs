@@ -6,7 +6,6 @@ using Iridium.Palladium.Syntax;
 namespace Iridium.Palladium.Code;
 
 /// <summary>Reports calls of host functions whose arguments do not match, at compile time.</summary>
-/// <param name="module">The user module to check.</param>
 /// <param name="find">Looks up a module by name.</param>
 internal sealed class HostCallCheck(SourceModule module, Func<string, SourceModule?> find)
 {

@@ -27,8 +27,6 @@ internal static class HostModule
     /// </summary>
     private static readonly string[] Natives = ["ask", "ask_async"];
 
-    /// <param name="stub">The parsed stub.</param>
-    /// <param name="name">The module's name.</param>
     /// <param name="source">The stub's text.</param>
     public static Module Of(Module stub, string name, string source)
     {

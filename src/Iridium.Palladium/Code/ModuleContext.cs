@@ -6,9 +6,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Code;
 
 /// <summary>The state shared while compiling the functions of one module.</summary>
-/// <param name="Image">Receives the code.</param>
 /// <param name="Number">The module's index in the image.</param>
-/// <param name="Module">The module's source.</param>
 /// <param name="StarNames">Returns the names that <c>from … import *</c> imports from a module.</param>
 internal sealed record ModuleContext(
     ImageBuilder Image,

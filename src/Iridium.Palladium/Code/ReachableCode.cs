@@ -264,7 +264,6 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
 
     /// <summary>Follows the imports in a statement.</summary>
     /// <param name="module">The importing module.</param>
-    /// <param name="statement">The statement.</param>
     /// <param name="isWanted">Whether a name that it binds is needed.</param>
     private void Follow(SourceModule module, TopLevelStatement statement, Func<string, bool> isWanted)
     {

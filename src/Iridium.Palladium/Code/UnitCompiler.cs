@@ -47,7 +47,6 @@ internal static class UnitCompiler
     }
 
     /// <summary>Compiles code whose variables are in namespaces that it receives when it runs.</summary>
-    /// <param name="text">The source.</param>
     /// <param name="file">Its name in tracebacks.</param>
     /// <param name="mode">What the source must be.</param>
     /// <param name="budget">The limit of the work.</param>

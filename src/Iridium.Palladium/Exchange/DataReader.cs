@@ -81,7 +81,6 @@ internal sealed class DataReader(
     }
 
     /// <summary>Deserializes a program's data for the host, which no program pays for.</summary>
-    /// <param name="bytes">The serialized data.</param>
     /// <param name="isPublic">
     /// Whether instances are read in their <see cref="PublicForm"/>, for a caller or a host function.
     /// </param>

@@ -35,7 +35,6 @@ internal sealed class DataWriter(int maxBytes, IReadOnlySet<object>? serialized)
     /// <param name="value">
     /// Plain data, such as numbers, strings, lists, dicts, dates and instances of user-defined classes.
     /// </param>
-    /// <param name="maxBytes">The maximum serialized size.</param>
     /// <param name="serialized">The bytes objects in it that stand for the values which they encode.</param>
     /// <exception cref="ProgramError">
     /// TypeError if the value is not plain data, or ValueError if it is too large.

@@ -20,7 +20,6 @@ internal delegate Task<object?> HostCallScope(HostCallContext context, Func<obje
 /// <param name="name">The function's name in that module.</param>
 /// <param name="parameters">The parameters that the program supplies.</param>
 /// <param name="result">The result type after awaiting any task, or <c>void</c>.</param>
-/// <param name="call">The implementation.</param>
 internal sealed class HostFunction(
     string module,
     string name,
@@ -171,7 +170,6 @@ internal sealed class HostFunction(
     /// <param name="arguments">
     /// The result of <see cref="Convert(ValueWriter, HostBinding, ReadOnlySpan{Value})"/>.
     /// </param>
-    /// <param name="context">Who calls.</param>
     /// <param name="cancellationToken">Canceled when the program stops waiting.</param>
     public Task<object?> Call(object?[] arguments, HostCallContext context, CancellationToken cancellationToken) =>
         NeedsLedger

@@ -10,7 +10,6 @@ namespace Iridium.Palladium.Exchange;
 /// Calls a program's functions. Begin a call, run the machine until it ends, and then read the result. Variables
 /// persist between calls.
 /// </summary>
-/// <param name="machine">The program's machine.</param>
 /// <param name="limits">The limits of each call.</param>
 /// <param name="options">The naming and conversion of .NET objects.</param>
 /// <param name="host">Functions that the program may call; null for none.</param>

@@ -17,7 +17,6 @@ internal static class StubWriter
     /// <summary>Keeps a long description from inflating the stub, which the compiler has to parse.</summary>
     private const int MaxDocstringLength = 4000;
 
-    /// <param name="functions">The module's functions.</param>
     /// <param name="offered">The classes that have methods.</param>
     /// <param name="within">The submodules, if the module is a package.</param>
     /// <param name="events">The types of events that the host publishes, each with the type of its data.</param>

@@ -6,8 +6,6 @@ namespace Iridium.Palladium.Exchange;
 /// Lets the programs of a test call its fakes. A fake is a closure over the test's variables, so it must run in the
 /// test's machine. Each program gets a proxy in its place, and <c>_fakes.py</c> copies the arguments and the outcome.
 /// </summary>
-/// <param name="test">The test's machine.</param>
-/// <param name="calls">Its calls.</param>
 /// <param name="runUntilServed">Runs it until it asks for <see cref="Served"/>.</param>
 internal sealed class TestFakes(PythonMachine test, PythonCalls calls, Action runUntilServed)
 {

@@ -62,7 +62,6 @@ internal sealed class ValueReader(JsonSerializerOptions options)
     }
 
     /// <param name="heap">The heap to charge for the copy.</param>
-    /// <param name="item">The object.</param>
     /// <param name="depth">The number of enclosing objects.</param>
     /// <param name="last">
     /// The layout of the previous object in the same member or list, which usually has the same type.
@@ -365,7 +364,6 @@ internal sealed class ValueReader(JsonSerializerOptions options)
         public Layout? OfValue;
     }
 
-    /// <param name="Type">The type of the objects.</param>
     /// <param name="Members">The members of a record, or null for a list.</param>
     private sealed record Layout(Type Type, Member[]? Members)
     {

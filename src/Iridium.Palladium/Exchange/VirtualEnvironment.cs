@@ -39,7 +39,6 @@ internal abstract class VirtualEnvironment : TimeProvider
 
     /// <summary>Starts a call to a program that a task of the test awaits.</summary>
     /// <param name="number">Identifies it in <see cref="CancelCall"/>.</param>
-    /// <param name="call">The call.</param>
     /// <param name="done">Receives its outcome.</param>
     public abstract void StartCall(long number, LoopRequest.StartCall call, Action<HostResultData> done);
 
@@ -47,7 +46,6 @@ internal abstract class VirtualEnvironment : TimeProvider
     public abstract void CancelCall(long number);
 
     /// <summary>Runs the other programs until a condition holds, or a time has passed.</summary>
-    /// <param name="isDone">The condition.</param>
     /// <param name="timeout">Null to give up when nothing is left to happen.</param>
     public abstract void RunUntil(Func<bool> isDone, TimeSpan? timeout);
 }

@@ -5,7 +5,6 @@ namespace Iridium.Palladium.Host;
 /// <summary>Awaits a function's result, whatever kind of task it returns.</summary>
 internal static class TaskResult
 {
-    /// <param name="returned">The declared return type.</param>
     /// <param name="result">The result type after awaiting.</param>
     /// <returns>Null if the function is synchronous.</returns>
     public static Func<object, Task<object?>>? For(Type returned, out Type result)

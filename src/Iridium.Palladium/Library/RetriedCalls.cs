@@ -8,7 +8,6 @@ internal static class RetriedCalls
     /// <param name="prelude">
     /// The prelude function that converts the argument and retries the call with positional arguments.
     /// </param>
-    /// <param name="place">The index of the argument.</param>
     public static Value After(ref NativeCall call, string prelude, int place)
     {
         int count = call.Count;

@@ -4,7 +4,6 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library;
 
 /// <summary>The indexes that a slice or a pair of bounds selects from a sequence.</summary>
-/// <param name="Start">The first index.</param>
 /// <param name="Step">The step, which is not 0.</param>
 /// <param name="Count">The number of indexes.</param>
 internal readonly record struct SliceIndexes(int Start, int Step, int Count)
@@ -103,7 +102,6 @@ internal readonly record struct SliceIndexes(int Start, int Step, int Count)
     }
 
     /// <summary>Resolves bounds as <c>find</c> and <c>index</c> do. The start can be beyond the end.</summary>
-    /// <param name="start">The first index.</param>
     /// <param name="end">The exclusive end.</param>
     /// <param name="takesNone">Whether None is allowed for either bound.</param>
     /// <exception cref="ProgramError">A bound is not an integer.</exception>

@@ -65,7 +65,6 @@ internal sealed class Scope
     /// <summary>Bounds the memory for names, because each nested scope repeats those around it.</summary>
     private const int MaxQualifiedLength = 300;
 
-    /// <param name="kind">The kind of scope.</param>
     /// <param name="name">The name of the function or class, or Python's placeholder, as for a lambda.</param>
     /// <param name="parent">The enclosing scope, or null for a module.</param>
     /// <param name="className">The innermost enclosing class, for mangling private names; otherwise null.</param>

@@ -32,9 +32,7 @@ internal enum TokenKind
 }
 
 /// <summary>A token of Python source.</summary>
-/// <param name="kind">The kind of token.</param>
 /// <param name="text">The name, keyword or operator as written; otherwise empty.</param>
-/// <param name="span">The source range.</param>
 /// <param name="depth">The number of brackets open after the token.</param>
 /// <param name="value">The value of a number or string literal.</param>
 internal readonly struct Token(TokenKind kind, string text, Span span, int depth, object? value)

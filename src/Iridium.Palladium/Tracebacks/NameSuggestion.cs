@@ -23,7 +23,6 @@ internal static class NameSuggestion
     }
 
     /// <param name="machine">The machine that the exception ended.</param>
-    /// <param name="exception">Any exception.</param>
     /// <param name="near">The variables where the exception was raised.</param>
     /// <returns>An empty string if there is no suggestion.</returns>
     public static string For(ValueMachine machine, ExceptionObject exception, DictObject near)

@@ -74,7 +74,6 @@ internal enum UpgradeStep
 
 /// <summary>A call to one of the program's own functions that has not started yet.</summary>
 /// <param name="Kind">What holds the call, for messages: "a timer", "a schedule", "a watch" or "a queued call".</param>
-/// <param name="Function">The function's name.</param>
 /// <param name="Arguments">
 /// The arguments as <see cref="PythonCalls.Begin(string, ReadOnlyMemory{byte}, bool)"/> will receive them.
 /// </param>

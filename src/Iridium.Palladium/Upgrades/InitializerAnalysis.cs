@@ -59,7 +59,6 @@ internal sealed class InitializerAnalysis(ClassObject type, VersionFacts facts, 
         runner.Charge(8 + type.Mro.Length / 4);
     }
 
-    /// <param name="name">The method's name.</param>
     /// <param name="start">Where the search for it begins in the method resolution order.</param>
     private ImmutableHashSet<string> OfMethod(string name, int start)
     {

@@ -22,7 +22,6 @@ internal sealed class ObjectRepair(PythonMachine machine, UpgradeRunner runner)
     public static Value GetAttribute(HeapObject item, string name) =>
         item is InstanceObject instance ? instance.GetAttribute(name) : item.Attributes?.Get(name) ?? default;
 
-    /// <param name="objects">The heap.</param>
     /// <param name="newFields">The names of the new fields of each class that has any.</param>
     public void FillNewFields(IEnumerable<HeapObject> objects, Dictionary<ClassObject, string[]> newFields)
     {
@@ -57,7 +56,6 @@ internal sealed class ObjectRepair(PythonMachine machine, UpgradeRunner runner)
             !value.IsBound || value.Ref is InstanceObject { Class.Name: "_MISSING_TYPE" };
     }
 
-    /// <param name="objects">The heap.</param>
     /// <param name="runsUserCode">Whether a table's keys that have their own <c>__hash__</c> are rehashed too.</param>
     public void Rehash(IEnumerable<HeapObject> objects, Predicate<HashTable> runsUserCode)
     {

@@ -4,7 +4,6 @@ namespace Iridium.Vm.Assembly;
 
 /// <summary>A source file included by another.</summary>
 /// <param name="Name">The file name shown in errors.</param>
-/// <param name="Text">The source code.</param>
 /// <param name="Error">The decoding error from <see cref="SourceEncoding"/>, if the file is not valid text.</param>
 internal sealed record IncludedSource(string Name, string Text, Diagnostic? Error = null)
 {

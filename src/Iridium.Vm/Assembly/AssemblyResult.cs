@@ -4,8 +4,6 @@ using System.Diagnostics.CodeAnalysis;
 namespace Iridium.Vm.Assembly;
 
 /// <summary>Maps an instruction to its source line.</summary>
-/// <param name="Address">The instruction's byte address.</param>
-/// <param name="File">The source file's name.</param>
 /// <param name="Line">The 1-based line number.</param>
 internal readonly record struct SourceLine(int Address, string File, int Line);
 

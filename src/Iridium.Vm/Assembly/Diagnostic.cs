@@ -55,13 +55,9 @@ internal enum DiagnosticKind
 }
 
 /// <summary>An assembler error, with its location and a suggested fix.</summary>
-/// <param name="Kind">The kind of error.</param>
-/// <param name="File">The name of the source file.</param>
 /// <param name="Line">The 1-based line number.</param>
 /// <param name="Column">The 1-based column number.</param>
 /// <param name="Length">The number of characters to underline, at least 1.</param>
-/// <param name="LineText">The source line.</param>
-/// <param name="Message">The problem.</param>
 /// <param name="Hint">A suggested fix, or null.</param>
 internal sealed record Diagnostic(
     DiagnosticKind Kind,

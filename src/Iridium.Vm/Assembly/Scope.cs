@@ -4,7 +4,6 @@ namespace Iridium.Vm.Assembly;
 /// The names declared in a source. A label has an offset once it is declared, and a constant is an expression that is
 /// evaluated on demand. Code labels get addresses only when the length of the data is known.
 /// </summary>
-/// <param name="diagnostics">Receives the errors.</param>
 /// <param name="earlier">Names from earlier input, which can be redeclared.</param>
 internal sealed class Scope(DiagnosticList diagnostics, Scope? earlier = null)
 {
@@ -61,7 +60,6 @@ internal sealed class Scope(DiagnosticList diagnostics, Scope? earlier = null)
     }
 
     /// <summary>Evaluates an expression.</summary>
-    /// <param name="expression">The expression.</param>
     /// <param name="report">Whether to report errors. The first pass does not.</param>
     public Number? Evaluate(Expression expression, bool report)
     {

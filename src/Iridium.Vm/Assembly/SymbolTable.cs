@@ -16,8 +16,6 @@ internal enum SymbolKind
 }
 
 /// <summary>A name declared in a source.</summary>
-/// <param name="Name">The name.</param>
-/// <param name="Kind">The kind of symbol.</param>
 /// <param name="Value">The address, offset or number.</param>
 internal sealed record Symbol(string Name, SymbolKind Kind, double Value);
 

@@ -5,8 +5,6 @@ using Iridium.Vm.Assembly;
 namespace Iridium.Vm.Execution;
 
 /// <summary>One executed instruction in a trace.</summary>
-/// <param name="Address">The byte address.</param>
-/// <param name="Instruction">The disassembled instruction.</param>
 /// <param name="Changes">The new values of the registers that changed, and of the flag.</param>
 internal sealed record TraceEntry(int Address, string Instruction, string Changes)
 {

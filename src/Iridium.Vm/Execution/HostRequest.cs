@@ -76,7 +76,6 @@ public abstract record HostReply
     public static HostReply FromNumber(int number) => new Number(number);
 
     /// <summary>An argument, or a line without its line ending.</summary>
-    /// <param name="Value">The text.</param>
     internal sealed record Text(string Value) : HostReply
     {
         /// <summary>Whether the input ended before this line's line ending.</summary>

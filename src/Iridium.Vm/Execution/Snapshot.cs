@@ -37,7 +37,6 @@ internal enum SnapshotError
 
 /// <summary>The result of restoring a snapshot.</summary>
 /// <param name="Machine">The restored machine, or null on failure.</param>
-/// <param name="Error">The reason for the failure.</param>
 internal sealed record RestoreResult(Machine? Machine, SnapshotError Error)
 {
     /// <summary>Whether the snapshot was restored, so that <see cref="Machine"/> is available.</summary>

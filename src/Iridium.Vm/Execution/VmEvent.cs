@@ -16,9 +16,6 @@ internal enum VmEventKind
 }
 
 /// <summary>A lifecycle event of a run.</summary>
-/// <param name="Id">The machine's identifier.</param>
-/// <param name="Time">The time of the event.</param>
-/// <param name="Kind">The kind of event.</param>
 /// <param name="Code">The exit code, or 0 for a start.</param>
 internal sealed record VmEvent(Guid Id, DateTimeOffset Time, VmEventKind Kind, int Code)
 {

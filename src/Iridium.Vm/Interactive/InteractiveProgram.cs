@@ -28,7 +28,6 @@ internal sealed class InteractiveProgram
     private DecodedProgram _decoded = NoCode();
 
     /// <summary>Creates an empty program.</summary>
-    /// <param name="limits">The machine's limits.</param>
     /// <param name="include">Resolves <c>.include</c>. If null, that directive is an error.</param>
     /// <param name="id">The machine's identifier in events.</param>
     public InteractiveProgram(Limits? limits = null, SourceResolver? include = null, Guid id = default)

@@ -41,12 +41,9 @@ internal enum OperandKind
 }
 
 /// <summary>The position and range of one operand in an instruction.</summary>
-/// <param name="Kind">The kind of operand.</param>
 /// <param name="Name">The name used in the instruction reference.</param>
 /// <param name="Offset">The byte offset from the opcode. Offsets from 4 on are in extension words.</param>
 /// <param name="Bytes">The width in bytes. Values are big-endian.</param>
-/// <param name="Minimum">The smallest allowed value.</param>
-/// <param name="Maximum">The largest allowed value.</param>
 internal sealed record Operand(OperandKind Kind, string Name, int Offset, int Bytes, long Minimum, long Maximum)
 {
     internal static Operand Register(int offset, string name) =>

@@ -6,7 +6,6 @@ namespace Iridium.Vm.Jit;
 /// The compiled code of one region. It runs from an entry point until the fuel is used up or it reaches something that
 /// only the interpreter handles, and then stores the whole state.
 /// </summary>
-/// <param name="machine">The machine to run.</param>
 /// <param name="r">The first integer register.</param>
 /// <param name="f">The first float register.</param>
 /// <param name="fuel">The remaining fuel.</param>

@@ -70,7 +70,6 @@ internal sealed class Heap(Meter meter, int seed = 0)
     }
 
     /// <summary>Visits the seed, the identities and the memory count, for a snapshot or a count of objects.</summary>
-    /// <param name="fields">The visitor.</param>
     /// <param name="isInInstruction">Whether an instruction is incomplete.</param>
     public void Visit(IFieldVisitor fields, bool isInInstruction)
     {

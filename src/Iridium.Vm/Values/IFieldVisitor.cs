@@ -30,7 +30,6 @@ internal interface IFieldVisitor
     /// <summary>
     /// Validates a deserialized array length before the array is allocated. A tampered snapshot could request any size.
     /// </summary>
-    /// <param name="length">The length of the array.</param>
     /// <param name="used">The number of items that follow.</param>
     /// <returns>The validated length.</returns>
     int ValidateLength(int length, int used);

@@ -171,7 +171,6 @@ internal sealed class Meter
     /// a larger object than <see cref="MaxResultBytes"/>, or several, charges for them itself. Overcharging is
     /// harmless, because live objects are recounted before a program is aborted.
     /// </summary>
-    /// <param name="result">The result.</param>
     /// <param name="usedBefore">
     /// The value of <see cref="Used"/> before the call. What the function has charged is not charged twice.
     /// </param>

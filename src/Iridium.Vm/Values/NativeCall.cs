@@ -10,7 +10,6 @@ namespace Iridium.Vm.Values;
 /// </summary>
 internal ref struct NativeCall
 {
-    /// <param name="machine">The calling machine.</param>
     /// <param name="arguments">One value for each parameter.</param>
     /// <param name="function">Null when advancing an iterator.</param>
     internal NativeCall(ValueMachine machine, Span<Value> arguments, NativeFunction? function = null)

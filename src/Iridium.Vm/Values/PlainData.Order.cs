@@ -15,10 +15,7 @@ internal static partial class PlainData
 
     /// <summary>Evaluates an ordering comparison.</summary>
     /// <param name="heap">The heap to charge for long comparisons.</param>
-    /// <param name="left">The left operand.</param>
-    /// <param name="right">The right operand.</param>
     /// <param name="comparison"><c>&lt;</c>, <c>&lt;=</c>, <c>&gt;</c> or <c>&gt;=</c>.</param>
-    /// <param name="holds">The result.</param>
     /// <returns>
     /// False if user code is needed to decide, or if the values cannot be ordered. The caller then leaves the
     /// comparison to Python code, which raises the error without the cost of a .NET exception.
@@ -195,7 +192,6 @@ internal static partial class PlainData
     private static int Negate(int order) => order == 2 ? 2 : -order;
 
     /// <param name="order">Negative, 0 or positive, or 2 for unordered values such as NaN.</param>
-    /// <param name="comparison">The operator.</param>
     internal static bool Holds(int order, string comparison) =>
         order == 0 ? comparison.Length == 2
         : comparison[0] == '<' ? order < 0

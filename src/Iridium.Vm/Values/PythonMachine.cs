@@ -16,7 +16,6 @@ internal sealed class PythonMachine : Machine
     private const int MaxTracedLength = 40;
 
     /// <summary>Creates a machine at the start of a program.</summary>
-    /// <param name="image">The program to run.</param>
     /// <param name="limits">The resource limits, or null for the defaults.</param>
     /// <exception cref="ArgumentException">The image does not have version 2.</exception>
     public PythonMachine(VerifiedImage image, Limits? limits = null)

@@ -15,7 +15,6 @@ internal static unsafe partial class ValueInterpreter
 {
     /// <summary>Implements <see cref="IEngine.Run"/> for version 2 images.</summary>
     /// <param name="machine">A machine that has not ended.</param>
-    /// <param name="fuel">The fuel for the slice.</param>
     /// <param name="effects">Receives the program's effects.</param>
     /// <param name="tiering">When hot functions are compiled; null to interpret everything.</param>
     public static RunResult Run(PythonMachine machine, long fuel, List<VmEffect> effects, TieringPolicy? tiering)

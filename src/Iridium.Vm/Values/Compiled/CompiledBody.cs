@@ -4,7 +4,6 @@ using Iridium.Vm.Execution;
 namespace Iridium.Vm.Values;
 
 /// <summary>Runs a compiled function.</summary>
-/// <param name="machine">The calling machine.</param>
 /// <param name="callee">
 /// For a direct call, the function, bound method or class that is called, or the generator that is resumed.
 /// </param>

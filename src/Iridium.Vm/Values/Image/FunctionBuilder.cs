@@ -112,7 +112,6 @@ internal sealed class FunctionBuilder
     }
 
     /// <summary>Copies a function of another image, and translates the numbers that it mentions.</summary>
-    /// <param name="function">The function.</param>
     /// <param name="code">Its description, with the number of its module in this image.</param>
     /// <param name="constantOf">Returns the number of a constant in this image.</param>
     /// <param name="globalOf">Returns the number of a slot in this image.</param>

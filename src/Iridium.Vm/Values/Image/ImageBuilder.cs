@@ -36,7 +36,6 @@ internal sealed class ImageBuilder
     public OwnCounts? Own { get; init; }
 
     /// <summary>Creates a builder that starts with the contents of a loaded image, and keeps their numbers.</summary>
-    /// <param name="program">The image.</param>
     /// <param name="retains">Whether all that is added is code that an upgrade retains from earlier versions.</param>
     public static ImageBuilder Extending(ProgramCode program, bool retains = false)
     {

@@ -28,7 +28,6 @@ internal sealed class ImageLoader
     private ImageLoader(ImageReader from) => _from = from;
 
     /// <param name="data">The read-only section. The result does not refer to it.</param>
-    /// <param name="code">The code section.</param>
     /// <param name="library">The library that the image runs with.</param>
     /// <exception cref="ImageException">The image is invalid.</exception>
     public static ProgramCode Load(ReadOnlyMemory<byte> data, ReadOnlySpan<byte> code, ILibrary library)

@@ -57,7 +57,6 @@ internal static class Special
 internal static class Specializer
 {
     /// <param name="ops">The decoded code of a function.</param>
-    /// <param name="constants">The image's constants.</param>
     /// <param name="live">
     /// The live registers before each instruction, or null if unknown. Dead registers need not be written.
     /// </param>
@@ -197,7 +196,6 @@ internal static class Specializer
     private static bool IsComparison(Opcode opcode) => opcode is >= Opcode.Eqv and <= Opcode.Ge;
 
     /// <summary>Whether an instruction branches on a boolean that is dead afterwards.</summary>
-    /// <param name="jump">The instruction.</param>
     /// <param name="truth">The register that the previous instruction writes.</param>
     /// <param name="live">The live sets, starting at the previous instruction.</param>
     private static bool IsLast(Op jump, ushort truth, ReadOnlySpan<RegisterSet> live) =>

@@ -127,7 +127,6 @@ internal static unsafe class Calls
     /// <param name="kind">How the instruction at <see cref="ValueMachine.Next"/> consumes the result.</param>
     /// <param name="callee">Any value.</param>
     /// <param name="window">The location of the arguments.</param>
-    /// <param name="count">The number of arguments.</param>
     /// <param name="names">The names of the trailing keyword arguments.</param>
     public static bool Invoke(
         ValueMachine machine,

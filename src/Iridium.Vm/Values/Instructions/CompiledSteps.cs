@@ -48,10 +48,7 @@ internal static unsafe class CompiledSteps
     }
 
     /// <summary>CALLV of a native function, without keyword arguments.</summary>
-    /// <param name="op">The instruction.</param>
     /// <param name="callee">The function's register, among the locals.</param>
-    /// <param name="first">The first argument.</param>
-    /// <param name="count">The number of arguments.</param>
     /// <param name="room">The number of locals from the first argument on.</param>
     [MethodImpl(MethodImplOptions.NoInlining)]
     public static bool PerformNative(ValueMachine machine, Op* op, Value* callee, Value* first, int count, int room)

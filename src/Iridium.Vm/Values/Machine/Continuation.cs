@@ -212,7 +212,6 @@ internal struct Continuation()
     }
 
     /// <summary>Completes a native call by resuming a generator. The yielded value becomes the result.</summary>
-    /// <param name="generator">The generator to resume.</param>
     /// <param name="sent">The value of its <c>yield</c> expression.</param>
     /// <param name="exception">The exception to raise at the <c>yield</c> instead.</param>
     public Value ResumeWith(GeneratorObject generator, Value sent, ExceptionObject? exception = null)

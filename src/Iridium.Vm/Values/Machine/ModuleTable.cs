@@ -179,7 +179,6 @@ internal sealed class ModuleTable(ValueMachine machine)
     }
 
     /// <summary>Returns a copy of a module's variables, for <c>globals()</c> and <c>vars(module)</c>.</summary>
-    /// <param name="module">The module.</param>
     /// <param name="payer">The heap to charge when the host inspects the program.</param>
     public DictObject GlobalsOf(ModuleObject module, Heap? payer = null)
     {

@@ -17,7 +17,6 @@ internal abstract class CallShortcut(ClassObject @class, bool isFunction = false
     public bool IsFunction { get; } = isFunction;
 
     /// <summary>Performs the call, with the same effect as the function's own code.</summary>
-    /// <param name="machine">The calling machine.</param>
     /// <param name="arguments">The positional arguments, followed by the keyword arguments.</param>
     /// <param name="keywords">The names of the keyword arguments.</param>
     /// <returns>

@@ -7,7 +7,6 @@ internal sealed class DictViewObject : LibraryObject
 
     /// <summary>Creates a view.</summary>
     /// <param name="class"><see cref="Keys"/>, <see cref="Values"/> or <see cref="Pairs"/>.</param>
-    /// <param name="dict">The underlying dict.</param>
     public DictViewObject(ClassObject @class, DictObject dict)
         : base(@class) => _dict = dict;
 

@@ -90,7 +90,6 @@ internal abstract partial class HashTable : HeapObject
 
     /// <summary>Finds a key without running user code.</summary>
     /// <param name="heap">The heap to charge for long comparisons.</param>
-    /// <param name="key">The key to find.</param>
     /// <param name="index">The key's index, or -1 if it is absent.</param>
     /// <returns>False if user code is needed to decide.</returns>
     /// <exception cref="ProgramError">A part of the key is unhashable.</exception>

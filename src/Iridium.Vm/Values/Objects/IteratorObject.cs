@@ -70,8 +70,6 @@ internal sealed class IteratorObject : HeapObject
     private static readonly Shape[] Shapes = [.. Types.Select(type => type.EmptyShape)];
 
     /// <summary>Creates an iterator.</summary>
-    /// <param name="kind">The kind of collection.</param>
-    /// <param name="source">The collection.</param>
     public IteratorObject(IteratorKind kind, Value source)
         : base(Shapes[(int)kind]) => Start(kind, source);
 

@@ -9,8 +9,6 @@ internal sealed class ListObject : HeapObject
     internal int Length;
 
     /// <summary>Creates an empty list.</summary>
-    /// <param name="meter">The meter to charge.</param>
-    /// <param name="capacity">The initial capacity.</param>
     /// <param name="class">The <c>list</c> subclass, or null for a plain list.</param>
     public ListObject(Meter meter, int capacity = 0, ClassObject? @class = null)
         : base(@class ?? Classes.List)

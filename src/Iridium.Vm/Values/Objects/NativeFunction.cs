@@ -25,7 +25,6 @@ internal sealed class NativeFunction : HeapObject
     /// boolean, an integer or a string. With nothing after <c>=</c>, an omitted argument stays unbound. <c>*rest</c>
     /// receives a tuple and <c>**rest</c> a dict. A method declares <c>self</c> first.
     /// </param>
-    /// <param name="code">The implementation.</param>
     public NativeFunction(string name, string parameters, Native code)
         : base(Classes.NativeFunction)
     {

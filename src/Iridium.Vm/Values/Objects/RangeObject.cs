@@ -9,7 +9,6 @@ internal sealed class RangeObject : HeapObject
     private long _count;
 
     /// <summary>Creates a range.</summary>
-    /// <param name="start">The first number.</param>
     /// <param name="stop">The exclusive end.</param>
     /// <param name="step">The step, which must not be 0.</param>
     public RangeObject(long start, long stop, long step)

@@ -43,7 +43,6 @@ internal abstract class ObjectVisitor(ValueMachine machine) : IFieldVisitor
     public virtual void VisitTracedFunction(ref int number) => Visit(ref number);
 
     /// <summary>Visits code that was compiled at run time.</summary>
-    /// <param name="unit">The unit.</param>
     /// <param name="isModule">Whether it is a module, if this is its first occurrence.</param>
     public virtual void Visit([NotNullIfNotNull(nameof(unit))] ref CodeUnit? unit, bool isModule) { }
 

@@ -7,8 +7,6 @@ namespace Iridium.Palladium.Library.Modules.Regex;
 /// <param name="source">The string or bytes that was searched.</param>
 /// <param name="subject">The matcher's view of the source.</param>
 /// <param name="marks">The leading registers: the start and end of each group, and the last closed group.</param>
-/// <param name="from">The start of the search.</param>
-/// <param name="to">The end of the search.</param>
 internal sealed class MatchObject(
     PatternObject? pattern,
     Value source,

@@ -1,6 +1,5 @@
 namespace Iridium.Palladium.Library.Modules.Regex;
 
-/// <param name="Groups">The number of groups.</param>
 /// <param name="Names">The named groups.</param>
 /// <param name="Flags">The explicit and inline flags.</param>
 internal sealed record ParsedPattern(

@@ -37,7 +37,6 @@ internal static partial class Casing
     }
 
     /// <param name="text">The whole string, because a final sigma has its own form.</param>
-    /// <param name="offset">The character's offset.</param>
     public static void AppendLower(ref TextBuffer buffer, ReadOnlySpan<char> text, int offset)
     {
         int code = Characters.CodeAt(text, offset);
