@@ -30,12 +30,7 @@ internal static unsafe class Displays
         foreach (Value item in machine.Registers(op->B, op->D))
         {
             if (!set.TryAdd(machine.Heap, item))
-                return Calls.Invoke(
-                    machine,
-                    ReturnKind.Store,
-                    machine.Prelude.Get("make_set"),
-                    machine.Registers(op->B, op->D).ToArray()
-                );
+                return machine.CallPrelude(ReturnKind.Store, "make_set", machine.Registers(op->B, op->D).ToArray());
         }
         machine.Register(op->A) = set;
         return true;
@@ -52,7 +47,7 @@ internal static unsafe class Displays
         for (int index = 0; index < pairs.Length; index += 2)
         {
             if (!dict.TrySet(machine.Heap, pairs[index], pairs[index + 1]))
-                return Calls.Invoke(machine, ReturnKind.Store, machine.Prelude.Get("make_dict"), pairs.ToArray());
+                return machine.CallPrelude(ReturnKind.Store, "make_dict", pairs.ToArray());
         }
         if (FastPaths.CacheOf(machine, op->E) == InlineCache.Empty)
             machine.CacheFiller.NewCache(op, null).Layout = HashTable.Layout.OfDisplay(dict);

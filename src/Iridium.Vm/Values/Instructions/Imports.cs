@@ -37,16 +37,7 @@ internal static unsafe class Imports
         {
             string part = dot < 0 ? name : machine.Meter.CopyString(name.AsSpan(0, dot));
             if (!TryImport(machine, part, out bool runs))
-                return machine.Exceptions.Throw(
-                    machine.With(
-                        new ExceptionObject(
-                            Classes.Of(ErrorKind.ModuleNotFoundError),
-                            DescribeMissingModule(machine, part)
-                        ),
-                        "name",
-                        part
-                    )
-                );
+                return machine.ThrowForName(ErrorKind.ModuleNotFoundError, DescribeMissingModule(machine, part), part);
             if (runs)
                 return false;
             if (dot < 0)
@@ -95,13 +86,7 @@ internal static unsafe class Imports
                 return machine.CallPrelude(ReturnKind.Store, "import_submodule", module, name);
             string place = module.IsLibrary ? "unknown location" : machine.Program.Modules[module.Number].File;
             ErrorText message = $"cannot import name '{name}' from '{module.Name}' ({place})";
-            return machine.Exceptions.Throw(
-                machine.With(
-                    new ExceptionObject(Classes.Of(ErrorKind.ImportError), message.ToString()),
-                    "name",
-                    module.Name
-                )
-            );
+            return machine.ThrowForName(ErrorKind.ImportError, message.ToString(), module.Name);
         }
         return machine.Throw(ErrorKind.ImportError, $"cannot import name '{name}'");
     }

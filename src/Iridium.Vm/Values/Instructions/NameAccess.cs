@@ -15,13 +15,7 @@ internal static unsafe class NameAccess
     }
 
     public static bool ThrowUndefined(ValueMachine machine, [Bounded("It is an identifier.")] string name) =>
-        machine.Exceptions.Throw(
-            machine.With(
-                new ExceptionObject(Classes.Of(ErrorKind.NameError), $"name '{name}' is not defined"),
-                "name",
-                name
-            )
-        );
+        machine.ThrowForName(ErrorKind.NameError, $"name '{name}' is not defined", name);
 
     public static bool ThrowUnbound(ValueMachine machine, Op* op) =>
         machine.Throw(
@@ -100,10 +94,9 @@ internal static unsafe class NameAccess
             machine.Members.FindUserMember(names.Class, "__getitem__").IsBound
             || machine.Members.FindUserMember(names.Class, "__missing__").IsBound;
         if (interceptsLookups)
-            return Calls.Invoke(
-                machine,
+            return machine.CallPrelude(
                 ReturnKind.Store,
-                machine.Prelude.Get("name_in_class"),
+                "name_in_class",
                 value.IsBound ? [space, name, value] : [space, name]
             );
         if (!value.IsBound)

@@ -361,6 +361,10 @@ internal sealed unsafe class ValueMachine
 
     internal bool Throw(ErrorKind kind, ErrorText message) => Exceptions.Throw(NewError(kind, message.ToString()));
 
+    /// <summary>Throws an exception whose field <c>name</c> says what was not found.</summary>
+    internal bool ThrowForName(ErrorKind kind, string message, string name) =>
+        Exceptions.Throw(With(new ExceptionObject(Classes.Of(kind), message), "name", name));
+
     internal bool ThrowMemory() => Exceptions.Throw(ExceptionObject.OutOfMemory());
 
     /// <summary>Whether the program has ended with a MemoryError that came from its memory limit.</summary>
