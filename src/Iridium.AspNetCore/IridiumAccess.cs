@@ -15,7 +15,8 @@ internal sealed class IridiumAccess(IServiceProvider services)
     /// </summary>
     private const int BytesPerRequest = 128 << 10;
 
-    private readonly AccessGate _gate = new(services);
+    private readonly AccessGate _gate = new(services, new Admission(services).ThrottleAsync);
+    private readonly Admission _admission = new(services);
 
     /// <summary>Identifies the caller, and checks its role and tenant.</summary>
     /// <param name="context">The request.</param>
@@ -61,15 +62,17 @@ internal sealed class IridiumAccess(IServiceProvider services)
     {
         try
         {
-            await _gate.Admission.RunAsync(context, tenant, isCostly, async ticket =>
+            await _admission.RunAsync(context, tenant, isCostly, async ticket =>
             {
                 RequestBody.Reserve(ticket, isCostly ? 0 : BytesPerRequest);
                 using var deadline = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
-                deadline.CancelAfter(_gate.Admission.Options.RequestTimeout);
+                deadline.CancelAfter(_admission.Options.RequestTimeout);
+                const string Limit = nameof(IridiumApiOptions.MaxBodyBytes);
                 ReadOnlyMemory<byte> body = await RequestBody.ReadAsync(
                     context,
                     ticket,
-                    new(maxBodyBytes),
+                    maxBodyBytes,
+                    Limit,
                     deadline.Token
                 );
                 context.Request.Body = new MemoryStream(body.ToArray(), writable: false);
@@ -89,7 +92,7 @@ internal sealed class IridiumAccess(IServiceProvider services)
     /// requests together count as one more tenant.
     /// </summary>
     /// <param name="context">The request. The wait ends early if its client leaves.</param>
-    public Task ThrottleAnonymousAsync(HttpContext context) => _gate.Admission.ThrottleAsync(context, tenant: null);
+    public Task ThrottleAnonymousAsync(HttpContext context) => _admission.ThrottleAsync(context, tenant: null);
 
     /// <summary>Writes to the audit log that a request without an identity was forbidden.</summary>
     public void LogRefusal(HttpContext context, string reason) =>

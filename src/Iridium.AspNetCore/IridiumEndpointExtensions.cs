@@ -74,7 +74,10 @@ public static partial class IridiumWebExtensions
         {
             if (endpoint.RequestDelegate is not { } next)
                 return;
-            var gate = new AccessGate(endpoint.ApplicationServices);
+            var gate = new AccessGate(
+                endpoint.ApplicationServices,
+                new Admission(endpoint.ApplicationServices).ThrottleAsync
+            );
             endpoint.RequestDelegate = async context =>
             {
                 try

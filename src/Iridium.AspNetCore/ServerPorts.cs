@@ -15,6 +15,7 @@ internal static class ServerPorts
     /// <param name="services">The application's services.</param>
     public static void CloseToPrograms(IServiceProvider services)
     {
+        ArgumentNullException.ThrowIfNull(services);
         if (services.GetService<NodePorts>() is not { } ports)
             return;
         WhenStarted(services, addresses =>

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Security.Claims;
 using Iridium.Actors.Engine.Diagnostics;
-using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.Extensions.Options;
@@ -13,12 +12,16 @@ internal sealed class AccessGate
 {
     public const string TenantHeader = "Iridium-Tenant";
 
+    private readonly IridiumApiOptions _options;
+    private readonly Func<HttpContext, string?, Task> _throttle;
     private readonly TokenCache? _tokens;
     private readonly Dictionary<IridiumRoles, AuthorizationPolicy> _policies = [];
 
-    public AccessGate(IServiceProvider services)
+    /// <param name="throttle">Has a rejection wait for a permit of its tenant, or of those without an identity.</param>
+    public AccessGate(IServiceProvider services, Func<HttpContext, string?, Task> throttle)
     {
-        Admission = new Admission(services);
+        _throttle = throttle;
+        _options = services.GetRequiredService<IOptions<IridiumApiOptions>>().Value;
         _tokens = services.GetService<TokenCache>();
         Audit = services.GetRequiredService<AuditLog>();
         AuthorizationOptions authorization = services.GetRequiredService<IOptions<AuthorizationOptions>>().Value;
@@ -28,9 +31,6 @@ internal sealed class AccessGate
     }
 
     public AuditLog Audit { get; }
-
-    /// <summary>A rejection waits here too, for a permit of its tenant or of those without an identity.</summary>
-    public Admission Admission { get; }
 
     /// <param name="roles">The caller needs one of them.</param>
     /// <param name="isClusterWide">
@@ -50,7 +50,7 @@ internal sealed class AccessGate
         IridiumCaller? caller = null;
         try
         {
-            if (RequestOrigin.IsCrossSite(context.Request, Admission.Options.AllowedOrigins) && !isTrustedFrame)
+            if (RequestOrigin.IsCrossSite(context.Request, _options.AllowedOrigins) && !isTrustedFrame)
                 throw ApiProblem.Forbidden(
                     "Requests from other sites' pages are rejected. "
                         + "Add the origin to IridiumApiOptions.AllowedOrigins to allow it."
@@ -83,8 +83,7 @@ internal sealed class AccessGate
             new RequestAudit(Audit, context, caller).Reject(problem);
             // It is forbidden also if its claim is not the name of a tenant.
             if (caller is null or { IsBound: true } or { HasNoTenant: true })
-                await Admission
-                    .ThrottleAsync(context, caller?.BoundTenants.FirstOrDefault())
+                await _throttle(context, caller?.BoundTenants.FirstOrDefault())
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;
         }
@@ -119,7 +118,7 @@ internal sealed class AccessGate
 
         Endpoint? endpoint = context.GetEndpoint();
         bool isConfigured =
-            Admission.Options.RequireAuthentication
+            _options.RequireAuthentication
             || _policies.Count > 0
             || endpoint?.Metadata.GetMetadata<IAuthorizeData>() is not null
             || endpoint?.Metadata.GetMetadata<AuthorizationPolicy>() is not null;

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using Iridium.Actors.Engine.Tenants;
-using Iridium.Actors.Features.Deployments;
 using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Responses;
 using Iridium.Palladium.Errors;
@@ -36,9 +35,6 @@ internal sealed class ApiRequest(
 
     /// <summary>The client of the request's tenant.</summary>
     public IridiumClient Client => client;
-
-    /// <summary>The deployment that the path names.</summary>
-    public DeploymentHandle Deployment => client.GetDeploymentHandle(Segment("deployment"));
 
     public IridiumApiOptions Options => options;
 
@@ -165,17 +161,22 @@ internal sealed class ApiRequest(
             );
     }
 
-    public Task<ReadOnlyMemory<byte>> ReadBytesAsync(BodyLimit? limit = null)
-    {
-        limit ??= new(Options.MaxBodyBytes);
-        return Guest is null ? RequestBody.ReadAsync(Context, Ticket, limit, Cancellation) : ReadFromGuestAsync(limit);
-    }
+    /// <param name="limit">The name of <paramref name="maxBytes"/>.</param>
+    public Task<ReadOnlyMemory<byte>> ReadBytesAsync(int maxBytes, string limit = nameof(Options.MaxBodyBytes)) =>
+        Guest is null
+            ? RequestBody.ReadAsync(Context, Ticket, maxBytes, limit, Cancellation)
+            : ReadFromGuestAsync(maxBytes, limit);
 
+    /// <param name="limit">The name of <paramref name="maxBytes"/>.</param>
     /// <param name="whenEmpty">What an empty body stands for; null if a body is required.</param>
-    public async Task<T> ReadAsync<T>(BodyLimit? limit = null, T? whenEmpty = default)
+    public async Task<T> ReadAsync<T>(
+        int? maxBytes = null,
+        string limit = nameof(Options.MaxBodyBytes),
+        T? whenEmpty = default
+    )
     {
         // A document rents an array as large as its text, and the pool would keep one of these for each thread.
-        ReadOnlyMemory<byte> body = await JsonBody.ReadTextAsync(this, limit);
+        ReadOnlyMemory<byte> body = await JsonBody.ReadTextAsync(this, maxBytes ?? Options.MaxBodyBytes, limit);
         if (body.IsEmpty && whenEmpty is not null)
             return whenEmpty;
         string problem = "must be a JSON object";
@@ -229,7 +230,7 @@ internal sealed class ApiRequest(
     /// A stranger who has a link or a webhook's URL could hold all of the tenant's places or memory with bodies that
     /// never end. So the oldest ones give way, and one that arrives promptly gets through.
     /// </summary>
-    private async Task<ReadOnlyMemory<byte>> ReadFromGuestAsync(BodyLimit limit)
+    private async Task<ReadOnlyMemory<byte>> ReadFromGuestAsync(int maxBytes, string limit)
     {
         var arriving = Ticket.Account.Arriving;
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
@@ -248,7 +249,7 @@ internal sealed class ApiRequest(
         }
         try
         {
-            return await RequestBody.ReadAsync(Context, Ticket, limit, stop.Token, trustsLength: false);
+            return await RequestBody.ReadAsync(Context, Ticket, maxBytes, limit, stop.Token, trustsLength: false);
         }
         finally
         {

@@ -101,10 +101,8 @@ internal sealed record ApiRoute(string Name, string Method, string Pattern, Irid
     public ApiRoute Returns<TResult>(Func<ApiRequest, Task<TResult>> handle) =>
         Writes<TResult>(async request => await request.WriteAsync(await handle(request)));
 
-    public ApiRoute Returns<TBody, TResult>(
-        Func<ApiRequest, TBody, Task<TResult>> handle,
-        TBody? whenEmpty = default
-    ) => Accepts<TBody>().Returns(async request => await handle(request, await request.ReadAsync(null, whenEmpty)));
+    public ApiRoute Returns<TBody, TResult>(Func<ApiRequest, TBody, Task<TResult>> handle) =>
+        Accepts<TBody>().Returns(async request => await handle(request, await request.ReadAsync<TBody>()));
 
     /// <summary>Sets a handler whose list is sent in pages, and adds the parameters that choose one.</summary>
     /// <param name="list">Returns the items that come after <see cref="Page.After"/>.</param>

@@ -17,13 +17,13 @@ internal static class JsonBody
     private const int CostOfValue = 128;
 
     /// <returns>Null if the body is empty.</returns>
-    public static async Task<JsonDocument?> ReadAsync(ApiRequest request, BodyLimit? limit = null) =>
-        await ReadTextAsync(request, limit) is { IsEmpty: false } text ? Parse(text) : null;
+    public static async Task<JsonDocument?> ReadAsync(ApiRequest request, int maxBytes, string limit) =>
+        await ReadTextAsync(request, maxBytes, limit) is { IsEmpty: false } text ? Parse(text) : null;
 
     /// <summary>Returns the body as UTF-8. It is empty or well-formed, but can repeat a property.</summary>
-    public static async Task<ReadOnlyMemory<byte>> ReadTextAsync(ApiRequest request, BodyLimit? limit)
+    public static async Task<ReadOnlyMemory<byte>> ReadTextAsync(ApiRequest request, int maxBytes, string limit)
     {
-        ReadOnlyMemory<byte> bytes = await request.ReadBytesAsync(limit);
+        ReadOnlyMemory<byte> bytes = await request.ReadBytesAsync(maxBytes, limit);
         if (bytes.Span.StartsWith("\uFEFF"u8))
             bytes = bytes[3..];
         if (bytes.IsEmpty)
@@ -66,9 +66,14 @@ internal static class JsonBody
     }
 
     /// <summary>Reads the body as the arguments of a call.</summary>
-    public static async Task<JsonArguments> ReadArgumentsAsync(ApiRequest request, BodyLimit? limit = null)
+    /// <param name="limit">The name of <paramref name="maxBytes"/>.</param>
+    public static async Task<JsonArguments> ReadArgumentsAsync(
+        ApiRequest request,
+        int? maxBytes = null,
+        string limit = nameof(IridiumApiOptions.MaxBodyBytes)
+    )
     {
-        using JsonDocument? body = await ReadAsync(request, limit);
+        using JsonDocument? body = await ReadAsync(request, maxBytes ?? request.Options.MaxBodyBytes, limit);
         return new JsonArguments(body?.RootElement ?? default);
     }
 

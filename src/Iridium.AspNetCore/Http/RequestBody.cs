@@ -12,21 +12,23 @@ internal static class RequestBody
     /// <summary>An estimate of memory: a byte is buffered, decoded to UTF-16 and encoded for the call.</summary>
     private const int CostOfByte = 6;
 
+    /// <param name="limit">The name of <paramref name="maxBytes"/>.</param>
     /// <param name="trustsLength">False for a stranger, who could hold memory by only announcing a body.</param>
     public static async Task<ReadOnlyMemory<byte>> ReadAsync(
         HttpContext context,
         RequestTicket ticket,
-        BodyLimit limit,
+        int maxBytes,
+        string limit,
         CancellationToken cancellationToken,
         bool trustsLength = true
     )
     {
         HttpRequest http = context.Request;
-        if (http.ContentLength > limit.Bytes)
-            throw limit.Exceeded;
+        if (http.ContentLength > maxBytes)
+            throw TooLarge(maxBytes, limit);
         // The server's own limit may be lower, and counts the framing of chunks too.
         if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } server)
-            server.MaxRequestBodySize = 2L * limit.Bytes + 1024;
+            server.MaxRequestBodySize = 2L * maxBytes + 1024;
         // Bodies that grew side by side would exhaust the budget before any was complete.
         long expected = trustsLength ? http.ContentLength ?? 0 : 0;
         Reserve(ticket, CostOfByte * expected);
@@ -46,8 +48,8 @@ internal static class RequestBody
                 try
                 {
                     cancellationToken.ThrowIfCancellationRequested();
-                    if (body.WrittenCount + read.Buffer.Length > limit.Bytes)
-                        throw limit.Exceeded;
+                    if (body.WrittenCount + read.Buffer.Length > maxBytes)
+                        throw TooLarge(maxBytes, limit);
                     if (body.WrittenCount + read.Buffer.Length > expected)
                         Reserve(ticket, CostOfByte * read.Buffer.Length);
                     foreach (ReadOnlyMemory<byte> segment in read.Buffer)
@@ -83,11 +85,7 @@ internal static class RequestBody
                     + "request. Retry later, or send fewer at once."
             );
     }
-}
 
-/// <param name="Name">The name by which a rejection calls the limit.</param>
-internal sealed record BodyLimit(int Bytes, string Name = nameof(IridiumApiOptions.MaxBodyBytes))
-{
-    public ApiProblem Exceeded =>
-        ApiProblem.TooLarge(Name, $"The body is larger than {Bytes:N0} bytes ({Name}). Send less at once.");
+    private static ApiProblem TooLarge(int maxBytes, string limit) =>
+        ApiProblem.TooLarge(limit, $"The body is larger than {maxBytes:N0} bytes ({limit}). Send less at once.");
 }

@@ -11,7 +11,8 @@ namespace Iridium.AspNetCore.Http;
 /// </summary>
 internal sealed partial class RequestPipeline(IServiceProvider services)
 {
-    private readonly AccessGate _gate = new(services);
+    private readonly AccessGate _gate = new(services, new Admission(services).ThrottleAsync);
+    private readonly Admission _admission = new(services);
     private readonly ILogger _logger = services.GetRequiredService<ILoggerFactory>().CreateLogger("Iridium.Api");
 
     // Resolved on first use, because resolving it while routes are mapped could start the actor system too early.
@@ -30,7 +31,7 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
             RedactTrace(context);
             if (route.Identify is { } identify)
             {
-                guest = await _gate.Admission.IdentifyAsync(context, identify);
+                guest = await _admission.IdentifyAsync(context, identify);
                 caller = CallerOf(guest);
                 context.Features.Set(AuditOf(context, guest));
             }
@@ -40,7 +41,7 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
             audit.IsNotable |= guest?.IsAudited ?? (route.Method != HttpMethods.Get && !route.IsTraffic);
             // An operator must be able to inspect and suspend a tenant whose own requests fill its account.
             bool isOperating = route.IsClusterWide || (named is not null && !caller.IsBound);
-            await _gate.Admission.RunAsync(context, isOperating ? null : caller.Tenant, route.IsCostly, ServeAsync);
+            await _admission.RunAsync(context, isOperating ? null : caller.Tenant, route.IsCostly, ServeAsync);
         }
         catch (Exception failure) when (!BreaksArchive(failure))
         {
@@ -49,7 +50,7 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
                 AuditOf(context, context.Features.Get<Guest>()).Reject(refusal);
             // A forger waits among those without an identity, and leaves the tenant's places to genuine senders.
             if (IsForged(failure))
-                await _gate.Admission.ThrottleAsync(context, tenant: null);
+                await _admission.ThrottleAsync(context, tenant: null);
             await FailAsync(context, route, failure, caller, ticket: null);
         }
         finally
@@ -66,7 +67,7 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
             {
                 CheckQuery(context.Request, route);
                 IridiumClient client = Client.ForTenant(caller.Tenant);
-                request = new ApiRequest(context, route, caller, guest, client, _gate.Admission.Options, ticket);
+                request = new ApiRequest(context, route, caller, guest, client, _admission.Options, ticket);
                 request.RenewDeadline();
                 context.Response.StatusCode = route.Status;
                 await route.Handler(request);
@@ -144,7 +145,7 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
             if (ticket is not null && problem.Limit is { } limit)
             {
                 ticket.ReleasePermit();
-                await _gate.Admission.RejectAsync(context, ticket.Account, limit);
+                await _admission.RejectAsync(context, ticket.Account, limit);
             }
             await (route.WriteProblem?.Invoke(context, problem) ?? problem.WriteAsync(context.Response));
         }

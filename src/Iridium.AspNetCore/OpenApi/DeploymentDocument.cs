@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Iridium.Actors.Features.Deployments;
 using Iridium.AspNetCore.Http;
-using Iridium.AspNetCore.Routes;
 using Iridium.Client.Http;
 
 namespace Iridium.AspNetCore.OpenApi;
@@ -12,7 +11,12 @@ namespace Iridium.AspNetCore.OpenApi;
 internal static class DeploymentDocument
 {
     /// <summary>Returns the template for <see cref="DeploymentHandle.GetOpenApiAsync"/>.</summary>
-    public static string TemplateOf(ApiRequest request, Deployment deployment)
+    public static string TemplateOf(
+        ApiRequest request,
+        Deployment deployment,
+        ApiParameter[] callParameters,
+        ApiParameter[] sendParameters
+    )
     {
         var builder = new OpenApiBuilder();
         (string, string)[] targets = deployment.Kind == ProgramKind.Service ? [("/{key}", ""), ("", "Singleton")] : [];
@@ -21,9 +25,8 @@ internal static class DeploymentDocument
             string path = $"{Uri.EscapeDataString(deployment.Name)}{key}/$function";
             ApiRoute call = ApiRoute.Post($"call$function{suffix}", $"/call/{path}", IridiumRoles.Call);
             ApiRoute send = ApiRoute.Post($"send$function{suffix}", $"/send/{path}", IridiumRoles.Call);
-            builder.AddOperation(call.WithParameters(CallRoutes.IdempotencyKey, CallRoutes.Timeout));
-            send = send.WithParameters(CallRoutes.IdempotencyKey, CallRoutes.Delay);
-            builder.AddOperation(send.WithStatus(202).Produces<AcceptedCall>());
+            builder.AddOperation(call.WithParameters([.. callParameters]));
+            builder.AddOperation(send.WithParameters([.. sendParameters]).WithStatus(202).Produces<AcceptedCall>());
         }
         JsonObject document = builder.Build(
             request,

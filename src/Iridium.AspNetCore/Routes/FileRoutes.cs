@@ -36,13 +36,18 @@ internal static class FileRoutes
     {
         byte[] content = await ProgramOf(request).ReadFileAsync(request.Segment("path"), request.Cancellation)
             ?? throw NoFile(request);
+        request.RenewDeadline();
+        HttpResponse response = request.Context.Response;
         // A program chooses the content, so a browser must never interpret it.
-        await request.WriteBodyAsync(content, BinaryType);
+        response.ContentType = BinaryType;
+        response.Headers.XContentTypeOptions = "nosniff";
+        response.ContentLength = content.Length;
+        await response.Body.WriteAsync(content, request.Cancellation);
     }
 
     private static async Task WriteAsync(ApiRequest request)
     {
-        ReadOnlyMemory<byte> content = await request.ReadBytesAsync();
+        ReadOnlyMemory<byte> content = await request.ReadBytesAsync(request.Options.MaxBodyBytes);
         await ProgramOf(request).WriteFileAsync(request.Segment("path"), content, request.Cancellation);
     }
 

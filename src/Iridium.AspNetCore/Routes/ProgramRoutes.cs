@@ -102,7 +102,8 @@ internal static class ProgramRoutes
                 )
                 .WithParameters(RetryKey)
                 .AsCostly()
-                .Returns<RetryRequest, RetryResult>(RetryAsync, whenEmpty: new()),
+                .Accepts<RetryRequest>()
+                .Returns(RetryAsync),
             Post("restoreProgram", $"{Program}/-/restore", IridiumRoles.Admin)
                 .WithSummary(
                     "Returns a durable program's code and state to a point in its history. Unfinished runs that began "
@@ -118,11 +119,16 @@ internal static class ProgramRoutes
                 .Runs(DeleteAsync),
         ];
 
-    private static async Task<Dismissal> DismissAsync(ApiRequest request) =>
-        new(await (await FindAsync(request)).DismissFailuresAsync(request.Cancellation));
-
-    private static async Task<RetryResult> RetryAsync(ApiRequest request, RetryRequest body)
+    private static async Task<Dismissal> DismissAsync(ApiRequest request)
     {
+        ProgramHandle program = await FindAsync(request);
+        long dismissed = await program.DismissFailuresAsync(request.Cancellation);
+        return new Dismissal(dismissed);
+    }
+
+    private static async Task<RetryResult> RetryAsync(ApiRequest request)
+    {
+        RetryRequest body = await request.ReadAsync(whenEmpty: new RetryRequest());
         CallId? call = null;
         if (body.Call is not null && !CallId.TryParse(body.Call, out call))
             throw ApiProblem.BadRequest(

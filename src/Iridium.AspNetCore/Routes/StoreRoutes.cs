@@ -70,15 +70,26 @@ internal sealed class StoreRoutes(IServiceProvider services)
         await request.Client.ExportAsync(response.Body, options, request.Cancellation);
     }
 
+    /// <summary>Runs an operation without a deadline, and responds with its result or with events.</summary>
+    private static async Task RespondAsync<T>(
+        ApiRequest request,
+        Func<IProgress<OperationProgress>?, CancellationToken, Task<T>> operation
+    )
+    {
+        if (!RolloutRoutes.AcceptsEvents(request))
+        {
+            request.RemoveDeadline();
+            await request.WriteAsync(await operation(null, request.Cancellation));
+            return;
+        }
+        await RolloutRoutes.RespondAsync(request, operation);
+    }
+
     private Task ImportAsync(ApiRequest request)
     {
         if (request.Context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
             limit.MaxRequestBodySize = null;
-        return LongOperation.RespondAsync(
-            request,
-            (progress, stop) => ImportAsync(request, progress, stop),
-            hasDeadline: false
-        );
+        return RespondAsync(request, (progress, cancellation) => ImportAsync(request, progress, cancellation));
     }
 
     private async Task<ImportSummary> ImportAsync(
@@ -106,7 +117,8 @@ internal sealed class StoreRoutes(IServiceProvider services)
     private static async Task<ResumeResult> ResumeAsync(ApiRequest request)
     {
         request.RemoveDeadline();
-        return new ResumeResult(await request.Client.ResumeImportedAsync(request.Cancellation));
+        long programs = await request.Client.ResumeImportedAsync(request.Cancellation);
+        return new ResumeResult(programs);
     }
 
     private Task<HostContractReport> CheckAsync(ApiRequest request, JsonElement contract)
@@ -121,11 +133,10 @@ internal sealed class StoreRoutes(IServiceProvider services)
     private Task VerifyAsync(ApiRequest request)
     {
         var options = new VerifyOptions { Tenant = request.Text(Tenant), Repair = request.Flag(Repair) };
-        var cluster = services.GetRequiredService<IridiumCluster>();
-        return LongOperation.RespondAsync(
-            request,
-            (progress, stop) => cluster.VerifyStoreAsync(options with { Progress = progress }, stop),
-            hasDeadline: false
+        return RespondAsync(request, (progress, cancellation) =>
+            services
+                .GetRequiredService<IridiumCluster>()
+                .VerifyStoreAsync(options with { Progress = progress }, cancellation)
         );
     }
 }

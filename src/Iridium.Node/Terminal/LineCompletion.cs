@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Iridium.Node.Programs;
 using Iridium.Node.Shell;
 
 namespace Iridium.Node.Terminal;
@@ -39,7 +38,11 @@ public sealed partial class LineCompletion(
         int slash = typed.LastIndexOf('/') + 1;
         string folder = typed[..slash];
         string start = typed[slash..];
-        string position = folder.Length == 0 ? "." : SourceFiles.Expand(folder);
+        string position =
+            folder.StartsWith("~/", StringComparison.Ordinal)
+                ? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), folder[2..])
+            : folder.Length == 0 ? "."
+            : folder;
         try
         {
             return

@@ -75,7 +75,7 @@ internal static class DeploymentRoutes
                 .WithSummary("Returns a deployment's state, and how many runs a change would release or cancel.")
                 .Returns(async request => new StateDetails(
                     (await FindAsync(request)).State,
-                    await request.Deployment.CountUnfinishedRunsAsync(request.Cancellation)
+                    await RolloutRoutes.HandleOf(request).CountUnfinishedRunsAsync(request.Cancellation)
                 )),
             Put("setDeploymentState", $"{Deployment}/state", IridiumRoles.Operate | IridiumRoles.Deploy)
                 .WithSummary(
@@ -113,10 +113,9 @@ internal static class DeploymentRoutes
     private static async Task<DeploymentDetails> DescribeAsync(ApiRequest request)
     {
         Deployment deployment = ForCaller(request, await FindAsync(request));
-        DeploymentInterface found = await request.Deployment.GetInterfaceAsync(
-            deployment.Version,
-            request.Cancellation
-        );
+        DeploymentInterface found = await RolloutRoutes
+            .HandleOf(request)
+            .GetInterfaceAsync(deployment.Version, request.Cancellation);
         return new(
             deployment,
             found.Documentation,
@@ -126,7 +125,8 @@ internal static class DeploymentRoutes
 
     private static async Task<Deployment> SetStateAsync(ApiRequest request, StateRequest body)
     {
-        return ForCaller(request, await request.Deployment.SetStateAsync(body.State, Authorize, request.Cancellation));
+        DeploymentHandle handle = RolloutRoutes.HandleOf(request);
+        return ForCaller(request, await handle.SetStateAsync(body.State, Authorize, request.Cancellation));
 
         void Authorize(DeploymentState current)
         {
@@ -145,9 +145,14 @@ internal static class DeploymentRoutes
     private static async Task GetOpenApiAsync(ApiRequest request)
     {
         Deployment deployment = await FindAsync(request);
-        string template = DeploymentDocument.TemplateOf(request, deployment);
+        string template = DeploymentDocument.TemplateOf(
+            request,
+            deployment,
+            [CallRoutes.IdempotencyKey, CallRoutes.Timeout],
+            [CallRoutes.IdempotencyKey, CallRoutes.Delay]
+        );
         await request.WriteJsonAsync(
-            await request.Deployment.GetOpenApiAsync(template, deployment.Version, request.Cancellation)
+            await RolloutRoutes.HandleOf(request).GetOpenApiAsync(template, deployment.Version, request.Cancellation)
         );
     }
 
@@ -158,16 +163,14 @@ internal static class DeploymentRoutes
     private static async Task<SourceFile[]> GetSourceAsync(ApiRequest request)
     {
         int version = (int?)request.Number(Version, 1, int.MaxValue) ?? (await FindAsync(request)).Version;
-        return FilesOf(await request.Deployment.GetModulesAsync(version, request.Cancellation));
+        return FilesOf(await RolloutRoutes.HandleOf(request).GetModulesAsync(version, request.Cancellation));
     }
 
     public static async Task<(T Body, ProgramSource Source, DeployOptions Options)> ReadAsync<T>(ApiRequest request)
         where T : DeployRequest
     {
         string name = ProgramId.Create(request.Client.Tenant, request.Segment("deployment")).Name;
-        T body = await request.ReadAsync<T>(
-            new(request.Options.MaxDeployBytes, nameof(request.Options.MaxDeployBytes))
-        );
+        T body = await request.ReadAsync<T>(request.Options.MaxDeployBytes, nameof(IridiumApiOptions.MaxDeployBytes));
         if (body.Arguments?.Contains(null) == true)
             throw ApiProblem.BadRequest("'arguments' must be an array of strings.");
         CheckSourceSize(body, request.Options.MaxSourceBytes);
@@ -194,7 +197,7 @@ internal static class DeploymentRoutes
             throw ApiProblem.Forbidden("'keepFiles' needs the role read or draft.");
         if (await request.Client.GetDeploymentAsync(request.Segment("deployment"), request.Cancellation) is null)
             return source;
-        ProgramSource? current = await request.Deployment.GetSourceAsync(null, request.Cancellation);
+        ProgramSource? current = await RolloutRoutes.HandleOf(request).GetSourceAsync(null, request.Cancellation);
         if (current is null)
             return source;
         // The main module can also be among the files that a program carries, and both must have the same text.
@@ -207,9 +210,9 @@ internal static class DeploymentRoutes
     private static async Task PlanAsync(ApiRequest request)
     {
         (_, ProgramSource source, DeployOptions options) = await ReadAsync<DeployRequest>(request);
-        DeploymentHandle deployment = request.Deployment;
-        await RolloutRoutes.PlanAsync(request, options, (own, cancellation) =>
-            deployment.PlanAsync(source, own, cancellation)
+        DeploymentHandle deployment = RolloutRoutes.HandleOf(request);
+        await RolloutRoutes.RespondAsync(request, async (progress, cancellation) =>
+            PlanResult.Of(await deployment.PlanAsync(source, options with { Progress = progress }, cancellation))
         );
     }
 

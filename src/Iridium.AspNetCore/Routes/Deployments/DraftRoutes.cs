@@ -107,13 +107,9 @@ internal static class DraftRoutes
         if (!request.Caller.HasAny(IridiumRoles.Read))
             throw ApiProblem.Forbidden("Running an event needs the role read too, because it shows the event.");
         var (body, source, options) = await DeploymentRoutes.ReadAsync<TrialRequest>(request);
-        EventTrial trial = await request.Deployment.TryEventAsync(
-            source,
-            body.Event ?? "",
-            body.Data,
-            options,
-            request.Cancellation
-        );
+        EventTrial trial = await RolloutRoutes
+            .HandleOf(request)
+            .TryEventAsync(source, body.Event ?? "", body.Data, options, request.Cancellation);
         return trial.Result.Timelines is [var only]
             ? new(trial.Input, [.. trial.Warnings.Select(SourceProblem.From)], [.. only.Draft])
             : throw ApiProblem.BadRequest("The run needs more time, or more reads, than a trial has.");

@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using Iridium.Actors.Features.Deployments;
 using Iridium.AspNetCore.Http;
 using Iridium.Client.Http;
@@ -10,6 +11,9 @@ internal sealed record PlanResult(DeploymentPlan Plan, string Text)
 {
     public static PlanResult Of(DeploymentPlan plan) => new(plan, plan.ToText());
 }
+
+/// <summary>An event of a long operation. The last one has the result.</summary>
+internal sealed record ProgressEvent<T>(long Completed, long Total, T? Result);
 
 /// <summary>Lists versions, and rolls them out and back.</summary>
 internal static class RolloutRoutes
@@ -29,7 +33,7 @@ internal static class RolloutRoutes
                 .ReturnsPage(ListVersionsAsync, one => $"{one.Version}"),
             Get("getRollout", $"{Deployment}/rollout", IridiumRoles.Read | IridiumRoles.Deploy)
                 .WithSummary("Counts the instances on each version, and lists those that rejected the latest.")
-                .Returns(request => request.Deployment.GetStatusAsync(request.Cancellation)),
+                .Returns(request => HandleOf(request).GetStatusAsync(request.Cancellation)),
             Post("planRollback", $"{Deployment}/rollback/plan", IridiumRoles.Draft | IridiumRoles.Deploy)
                 .WithSummary($"Tries a rollback on copies of instances, and changes nothing.{ProgressNote}")
                 .AsCostly()
@@ -54,42 +58,78 @@ internal static class RolloutRoutes
             HidesEvents = !request.Caller.HasAny(IridiumRoles.Read),
         };
 
-    /// <summary>Responds with a plan, and with its progress if the client accepts events.</summary>
-    public static Task PlanAsync(
+    public static DeploymentHandle HandleOf(ApiRequest request) =>
+        request.Client.GetDeploymentHandle(request.Segment("deployment"));
+
+    public static bool AcceptsEvents(ApiRequest request) =>
+        request.Context.Request.Headers.Accept.ToString().Contains("text/event-stream", StringComparison.Ordinal);
+
+    /// <summary>
+    /// Runs a long operation, and responds with its result or, if the client accepts them, with events.
+    /// </summary>
+    public static async Task RespondAsync<T>(
         ApiRequest request,
-        DeployOptions options,
-        Func<DeployOptions, CancellationToken, Task<DeploymentPlan>> plan
-    ) =>
-        LongOperation.RespondAsync(request, async (progress, cancellation) =>
-            PlanResult.Of(await plan(options with { Progress = progress }, cancellation))
+        Func<IProgress<OperationProgress>, CancellationToken, Task<T>> operation
+    )
+    {
+        if (AcceptsEvents(request))
+            await EventStream.WriteAsync(request, "progress", cancellation => ReportAsync(operation, cancellation));
+        else
+            await request.WriteAsync(
+                await operation(new Reporter<OperationProgress>(_ => request.RenewDeadline()), request.Cancellation)
+            );
+    }
+
+    private static IAsyncEnumerable<ProgressEvent<T>> ReportAsync<T>(
+        Func<IProgress<OperationProgress>, CancellationToken, Task<T>> operation,
+        CancellationToken cancellationToken
+    )
+    {
+        // A slow client gets only the latest progress.
+        var latest = Channel.CreateBounded<ProgressEvent<T>>(
+            new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest }
         );
+        var last = new ProgressEvent<T>(0, 0, default);
+        var progress = new Reporter<OperationProgress>(step =>
+        {
+            last = new(step.Completed, step.Total, default);
+            latest.Writer.TryWrite(last);
+        });
+        return EventStream.RelayAsync(latest, async () =>
+        {
+            T result = await operation(progress, cancellationToken);
+            return last with { Result = result };
+        });
+    }
 
     private static IAsyncEnumerable<Deployment> ListVersionsAsync(ApiRequest request)
     {
         int after = (int)(request.Number(Page.After, 0, int.MaxValue) ?? 0);
-        return request.Deployment.ReadVersionsAsync(after, request.Cancellation);
+        return HandleOf(request).ReadVersionsAsync(after, request.Cancellation);
     }
 
     private static async Task PlanRollbackAsync(ApiRequest request)
     {
         DeployOptions options = OptionsOf(request, await request.ReadAsync<RolloutRequest>());
-        await PlanAsync(request, options, (own, stop) => request.Deployment.PlanRollbackAsync(own, stop));
+        await RespondAsync(request, async (progress, cancellation) =>
+            PlanResult.Of(await HandleOf(request).PlanRollbackAsync(options with { Progress = progress }, cancellation))
+        );
     }
 
     private static async Task UpgradeAsync(ApiRequest request)
     {
         JobDescription? started = await JobRoutes.StartAsync(request, rate =>
-            request.Deployment.StartUpgradeAsync(rate ?? DefaultRate, request.Cancellation)
+            HandleOf(request).StartUpgradeAsync(rate ?? DefaultRate, request.Cancellation)
         );
         if (started is null)
             return;
-        await LongOperation.RespondAsync(request, async (progress, cancellation) =>
+        await RespondAsync(request, async (progress, cancellation) =>
         {
-            var reporter = new Reporter<JobDescription>(job => progress?.Report(new(job.Processed, job.Total)));
+            var reporter = new Reporter<JobDescription>(job => progress.Report(new(job.Processed, job.Total)));
             return UpgradeSummary.Of(await request.Client.Jobs.WaitAsync(started.Id, reporter, cancellation));
         });
     }
 
     private static async Task<Deployment> RollbackAsync(ApiRequest request, RolloutRequest body) =>
-        await request.Deployment.RollbackAsync(OptionsOf(request, body), request.Cancellation);
+        await HandleOf(request).RollbackAsync(OptionsOf(request, body), request.Cancellation);
 }

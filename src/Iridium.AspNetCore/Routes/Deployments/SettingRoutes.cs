@@ -46,18 +46,26 @@ internal static class SettingRoutes
         ];
 
     private static Task<Deployment> SetAsync(ApiRequest request, RolloutRequest body) =>
-        request.Deployment.SetSettingsAsync(
-            body.Settings ?? [],
-            RolloutRoutes.OptionsOf(request, body),
-            request.Cancellation
-        );
+        RolloutRoutes
+            .HandleOf(request)
+            .SetSettingsAsync(body.Settings ?? [], RolloutRoutes.OptionsOf(request, body), request.Cancellation);
 
     private static async Task PlanAsync(ApiRequest request)
     {
         RolloutRequest body = await request.ReadAsync<RolloutRequest>();
-        DeploymentHandle deployment = request.Deployment;
-        await RolloutRoutes.PlanAsync(request, RolloutRoutes.OptionsOf(request, body), (options, cancellation) =>
-            deployment.PlanSettingsAsync(body.Settings ?? [], options, cancellation)
+        DeployOptions options = RolloutRoutes.OptionsOf(request, body);
+        DeploymentHandle deployment = RolloutRoutes.HandleOf(request);
+        await RolloutRoutes.RespondAsync(request, async (progress, cancellation) =>
+            PlanResult.Of(
+                await deployment.PlanSettingsAsync(
+                    body.Settings ?? [],
+                    options with
+                    {
+                        Progress = progress,
+                    },
+                    cancellation
+                )
+            )
         );
     }
 }

@@ -99,8 +99,11 @@ internal static class EventRoutes
         if (reader.IsBatch)
             await request.WriteAsync(await PublishAllAsync(request, await reader.ReadBatchAsync()));
         else
-            await request.WriteAsync(await request.Client.PublishAsync(await reader.ReadAsync(), request.Cancellation));
+            await request.WriteAsync(await PublishAsync(request, await reader.ReadAsync()));
     }
+
+    private static Task<EventReceipt> PublishAsync(ApiRequest request, IridiumEvent published) =>
+        request.Client.PublishAsync(published, request.Cancellation);
 
     /// <summary>Stops at the first failure, so that no event overtakes one that its sender must repeat.</summary>
     private static async Task<List<EventReceipt>> PublishAllAsync(ApiRequest request, List<IridiumEvent> events)

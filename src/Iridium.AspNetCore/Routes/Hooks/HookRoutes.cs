@@ -23,7 +23,12 @@ internal static class HookRoutes
 
     private static async Task AskAsync(ApiRequest request)
     {
-        using JsonDocument? document = await JsonBody.ReadAsync(request);
+        int maxBytes = request.Options.MaxBodyBytes;
+        using JsonDocument? document = await JsonBody.ReadAsync(
+            request,
+            maxBytes,
+            nameof(IridiumApiOptions.MaxBodyBytes)
+        );
         JsonElement body = document?.RootElement ?? JsonElement.Parse("{}");
         bool isArray = body.ValueKind == JsonValueKind.Array;
         HookRequest[] requests = isArray ? [.. body.EnumerateArray().Select(ToRequest)] : [ToRequest(body)];

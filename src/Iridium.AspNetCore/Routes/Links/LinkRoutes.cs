@@ -15,6 +15,8 @@ namespace Iridium.AspNetCore.Routes;
 /// <summary>Making, using and revoking links.</summary>
 internal sealed class LinkRoutes(IServiceProvider services)
 {
+    private const string BodyLimit = nameof(IridiumApiOptions.MaxLinkBodyBytes);
+
     /// <summary>A link whose bucket is dropped for newer ones of its tenant only gets a new burst.</summary>
     private readonly FairCache<TokenBucket> _uses = new(maxBytes: 8 << 20, _ => 400);
 
@@ -71,9 +73,6 @@ internal sealed class LinkRoutes(IServiceProvider services)
         return Task.CompletedTask;
     }
 
-    private static BodyLimit LimitOf(ApiRequest request) =>
-        new(request.Options.MaxLinkBodyBytes, nameof(IridiumApiOptions.MaxLinkBodyBytes));
-
     /// <summary>
     /// Whoever has a link learns nothing of the tenant, the program or the node from an error. An exception's message
     /// can quote any part of the state.
@@ -111,7 +110,9 @@ internal sealed class LinkRoutes(IServiceProvider services)
     private static async Task<JsonArguments> ReadFormAsync(ApiRequest request)
     {
         HttpRequest http = request.Context.Request;
-        http.Body = new MemoryStream((await request.ReadBytesAsync(LimitOf(request))).ToArray());
+        http.Body = new MemoryStream(
+            (await request.ReadBytesAsync(request.Options.MaxLinkBodyBytes, BodyLimit)).ToArray()
+        );
         try
         {
             // The body is in memory, and a file in it must not be copied to the disk.
@@ -191,7 +192,7 @@ internal sealed class LinkRoutes(IServiceProvider services)
         bool isForm = context.Request.HasFormContentType;
         JsonArguments arguments = isForm
             ? await ReadFormAsync(request)
-            : await JsonBody.ReadArgumentsAsync(request, LimitOf(request));
+            : await JsonBody.ReadArgumentsAsync(request, request.Options.MaxLinkBodyBytes, BodyLimit);
         string? retryKey = request.Text(CallRoutes.IdempotencyKey);
         CallId id = await new LinkCalls(Node).SendAsync(link, arguments, isForm, retryKey, request.Cancellation);
         if (LinkPage.IsWantedBy(context.Request))

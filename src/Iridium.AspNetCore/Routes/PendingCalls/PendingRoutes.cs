@@ -38,10 +38,12 @@ internal static class PendingRoutes
                 .Returns(DescribeAsync),
             Post("completePendingCall", $"{Pending}/complete", IridiumRoles.Approve)
                 .WithSummary("Approves a call, or supplies the result of a callback. A repeat gets 409.")
-                .Returns<PendingResult, PendingCall>(CompleteAsync, whenEmpty: new()),
+                .Accepts<PendingResult>()
+                .Returns(CompleteAsync),
             Post("failPendingCall", $"{Pending}/fail", IridiumRoles.Approve)
                 .WithSummary("Rejects a call, or fails a callback. The program gets an exception with the message.")
-                .Returns<PendingFailure, PendingCall>(FailAsync, whenEmpty: new()),
+                .Accepts<PendingFailure>()
+                .Returns(FailAsync),
         ];
 
     private static IAsyncEnumerable<PendingCall> ListAsync(ApiRequest request)
@@ -59,19 +61,19 @@ internal static class PendingRoutes
             );
     }
 
-    private static Task<PendingCall> CompleteAsync(ApiRequest request, PendingResult body) =>
-        request.Client.PendingCalls.CompleteAsync(
-            request.Segment("id"),
-            body.Result,
-            request.Caller.Name,
-            request.Cancellation
-        );
+    private static async Task<PendingCall> CompleteAsync(ApiRequest request)
+    {
+        PendingResult body = await request.ReadAsync(whenEmpty: new PendingResult());
+        IIridiumPendingCalls calls = request.Client.PendingCalls;
+        string id = request.Segment("id");
+        return await calls.CompleteAsync(id, body.Result, request.Caller.Name, request.Cancellation);
+    }
 
-    private static Task<PendingCall> FailAsync(ApiRequest request, PendingFailure body) =>
-        request.Client.PendingCalls.FailAsync(
-            request.Segment("id"),
-            body.Message,
-            request.Caller.Name,
-            request.Cancellation
-        );
+    private static async Task<PendingCall> FailAsync(ApiRequest request)
+    {
+        PendingFailure body = await request.ReadAsync(whenEmpty: new PendingFailure());
+        IIridiumPendingCalls calls = request.Client.PendingCalls;
+        string id = request.Segment("id");
+        return await calls.FailAsync(id, body.Message, request.Caller.Name, request.Cancellation);
+    }
 }

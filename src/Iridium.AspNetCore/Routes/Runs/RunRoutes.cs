@@ -1,4 +1,5 @@
 using System.Globalization;
+using Iridium.Actors.Features.Deployments;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
 using static Iridium.AspNetCore.Http.ApiRoute;
@@ -72,16 +73,17 @@ internal static class RunRoutes
 
     private static async Task<JobDescription> StartAsync(ApiRequest request, RedeliveryRequest body)
     {
-        JobDescription job = await request.Deployment.StartRedeliveryAsync(
-            OptionsOf(request, body),
-            request.Cancellation
-        );
+        JobDescription job = await TargetOf(request)
+            .StartRedeliveryAsync(OptionsOf(request, body), request.Cancellation);
         request.Context.Response.Headers.Location = $"{request.BasePath}/jobs/{job.Id}";
         return job;
     }
 
     private static Task<RedeliveryPreview> PreviewAsync(ApiRequest request, RedeliveryRequest body) =>
-        request.Deployment.PreviewRedeliveryAsync(OptionsOf(request, body), request.Cancellation);
+        TargetOf(request).PreviewRedeliveryAsync(OptionsOf(request, body), request.Cancellation);
+
+    private static DeploymentHandle TargetOf(ApiRequest request) =>
+        request.Client.GetDeploymentHandle(request.Segment("deployment"));
 
     private static RedeliveryOptions OptionsOf(ApiRequest request, RedeliveryRequest body) =>
         new()

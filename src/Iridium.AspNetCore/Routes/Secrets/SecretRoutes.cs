@@ -127,7 +127,7 @@ internal sealed class SecretRoutes(IServiceProvider services)
 
     private static async Task SetAsync(ApiRequest request)
     {
-        SecretRequest secret = await request.ReadAsync<SecretRequest>(new(MaxBodyBytes, "MaxSecretBodyBytes"));
+        SecretRequest secret = await request.ReadAsync<SecretRequest>(MaxBodyBytes, "MaxSecretBodyBytes");
         var use = new SecretUse
         {
             Host = secret.Host,

@@ -80,7 +80,7 @@ internal sealed class WebhookRoutes(IServiceProvider services)
 
     private static async Task<WebhookDescription> SetAsync(ApiRequest request)
     {
-        WebhookOptions body = await request.ReadAsync<WebhookOptions>(new(MaxBodyBytes, "MaxWebhookBodyBytes"));
+        WebhookOptions body = await request.ReadAsync<WebhookOptions>(MaxBodyBytes, "MaxWebhookBodyBytes");
         string api = await request.GetPublicUrlAsync();
         return await request.Client.SetWebhookAsync(request.Segment("name"), body, api, request.Cancellation);
     }
@@ -125,7 +125,7 @@ internal sealed class WebhookRoutes(IServiceProvider services)
         WebhookReply? reply;
         try
         {
-            ReadOnlyMemory<byte> body = await request.ReadBytesAsync();
+            ReadOnlyMemory<byte> body = await request.ReadBytesAsync(request.Options.MaxBodyBytes);
             var headers = http.Headers.ToDictionary(one => one.Key.ToLowerInvariant(), one => $"{one.Value}");
             string query = http.QueryString.Value is ['?', .. var rest] ? rest : "";
             string url = await request.GetPublicUrlAsync() + Inbox + webhook.Path;

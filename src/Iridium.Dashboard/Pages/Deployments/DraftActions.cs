@@ -2,7 +2,6 @@ using System.Text.Json;
 using Iridium.Actors.Engine.Tenants;
 using Iridium.Actors.Features.Backtests;
 using Iridium.Actors.Features.Deployments;
-using Iridium.AspNetCore.Http;
 using Iridium.Palladium;
 using Iridium.Palladium.Errors;
 using static Iridium.Dashboard.Pages.Parts;
@@ -107,7 +106,7 @@ internal static class DraftActions
         await CheckNewNameAsync(visit);
         var options = new DeployOptions { ExpectedVersion = visit.Count("version") };
         ProgramSource source = await Draft.ReadAsync(visit);
-        DeploymentPlan plan = await WithProgressAsync(visit, progress =>
+        DeploymentPlan plan = await ProgressWriter.RunAsync(visit, progress =>
             HandleOf(visit).PlanAsync(source, options with { Progress = progress }, visit.Cancellation)
         );
         string deploy = visit.Link(
@@ -150,25 +149,6 @@ internal static class DraftActions
     public static void RequireRead(Visit visit) => visit.Require(IridiumRoles.Read, T("This needs the role read too."));
 
     private static DeploymentHandle HandleOf(Visit visit) => visit.Client.GetDeploymentHandle(Draft.NameOf(visit));
-
-    /// <summary>Sends the progress of a plan ahead of the reply, as comments for the page's script.</summary>
-    /// <remarks>The first comment fixes the status at 200, so a client must ask for them.</remarks>
-    private static async Task<DeploymentPlan> WithProgressAsync(
-        Visit visit,
-        Func<IProgress<OperationProgress>?, Task<DeploymentPlan>> plan
-    )
-    {
-        if (!visit.Context.Request.Headers.ContainsKey("Iridium-Progress"))
-            return await plan(null);
-        DeploymentPlan? result = null;
-        await foreach (ProgressEvent<DeploymentPlan> step in LongOperation.FollowAsync<DeploymentPlan>(plan))
-        {
-            result = step.Result;
-            if (result is null)
-                await visit.Context.Response.WriteAsync($"<!--{step.Completed}/{step.Total}-->", visit.Cancellation);
-        }
-        return result!;
-    }
 
     private static JsonElement? ParseData(string text)
     {

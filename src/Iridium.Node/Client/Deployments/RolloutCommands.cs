@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Text.Json;
 using Iridium.Actors;
 using Iridium.Actors.Features.Deployments;
-using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Routes;
 using Iridium.Node.Options;
 using Iridium.Node.Programs;
