@@ -393,8 +393,6 @@ internal sealed class LibraryCheck(
         bool hasUnknownMembers = module is "builtins" or ProgramCompiler.MainModule || own.Deferred.Contains(module);
         if (hasUnknownMembers || ModuleMembers.Contains(name) || IsAvailable($"{module}.{name}"))
             return true;
-        if (module == ProgramsModule.Module.Name && name == ProgramsModule.RetiredFunction)
-            return false;
         if (find(module) is not { } source)
             return StandardLibrary.Instance.Modules[module].ContainsKey(name);
         // The module's __getattr__ provides only this one name.

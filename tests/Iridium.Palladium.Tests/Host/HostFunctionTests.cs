@@ -240,7 +240,7 @@ public sealed class HostFunctionTests
             );
             Assert.True(File.Exists(Path.Combine(folder, "crm", "orders.pyi")));
             string programs = File.ReadAllText(Path.Combine(folder, "iridium", "__init__.pyi"));
-            Assert.All(StandardLibrary.Instance.Modules["iridium"].Keys.Except(["secret", "_handler"]), name =>
+            Assert.All(StandardLibrary.Instance.Modules["iridium"].Keys.Except(["_handler"]), name =>
                 Assert.Matches($@"(def|class|as) {name}\b|\n{name} = ", programs)
             );
             PythonScript script = PythonScript.Compile("import host\nhost.charge(1)", find: name =>

@@ -552,11 +552,6 @@ def format_converted(convert, value, specification):
     return format(convert(value), specification)
 
 
-def represent_exception(exception):
-    arguments = ", ".join([repr(argument) for argument in exception.args])
-    return f"{type(exception).__name__}({arguments})"
-
-
 def represent_method(name, value):
     return f"<bound method {name} of {value!r}>"
 

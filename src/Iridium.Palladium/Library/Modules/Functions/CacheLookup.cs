@@ -14,10 +14,10 @@ internal sealed class CacheLookup() : CallShortcut(Type)
     private bool _isLimited;
 
     /// <summary>
-    /// Takes the key and a tuple of the arguments, calls the function and stores its result. In a tuple of such
-    /// functions, the others take the key and one, two or three arguments.
+    /// Four functions that call the cached one and store its result. Each takes the key, and then a tuple of the
+    /// arguments, or one, two or three arguments.
     /// </summary>
-    private Value _compute;
+    private TupleObject? _computes;
 
     public static ClassObject Type { get; } =
         new("cache_lookup", "_caching", Classes.Object, static () => new CacheLookup());
@@ -25,7 +25,7 @@ internal sealed class CacheLookup() : CallShortcut(Type)
     public static NativeModule Module { get; } =
         new("_caching", new MemberTable { { Type.Name, Type } })
         {
-            Types = { [Type] = new() { { "__new__", "cls, results, counts, limited, compute, /", New } } },
+            Types = { [Type] = new() { { "__new__", "cls, results, counts, limited, computes, /", New } } },
         };
 
     public override long Bytes => 96;
@@ -35,7 +35,7 @@ internal sealed class CacheLookup() : CallShortcut(Type)
         fields.Visit(ref _results);
         fields.Visit(ref _counts);
         fields.Visit(ref _isLimited);
-        fields.Visit(ref _compute);
+        fields.Visit(ref _computes);
     }
 
     public override Value TryCall(ValueMachine machine, ReadOnlySpan<Value> arguments, ReadOnlySpan<Value> keywords)
@@ -44,16 +44,16 @@ internal sealed class CacheLookup() : CallShortcut(Type)
             return default;
         Heap heap = machine.Heap;
         heap.Meter.Work(2);
-        var computes = _compute.Ref as TupleObject;
-        bool isOwnKey = arguments is [{ IsInteger: true }] || arguments is [{ Ref: string }] && computes is not null;
-        Value key = isOwnKey ? arguments[0] : NewTuple(heap.Meter, arguments);
+        Value key = arguments is [{ IsInteger: true } or { Ref: string }]
+            ? arguments[0]
+            : NewTuple(heap.Meter, arguments);
         int index = _results!.FindFast(ref key);
         if (index < -1 && !_results.TryFind(heap, key, out index))
             return default;
         if (index < 0)
         {
-            if (computes is not { Count: 4 })
-                return machine.Call(_compute, key, isOwnKey ? NewTuple(heap.Meter, arguments) : key);
+            if (_computes is not { Count: 4 } computes)
+                return default;
             _counts[1] = misses.Bits + 1;
             return arguments switch
             {
@@ -82,6 +82,6 @@ internal sealed class CacheLookup() : CallShortcut(Type)
             _results = call.Object<DictObject>(1),
             _counts = call.Object<ListObject>(2),
             _isLimited = call[3].Bits != 0,
-            _compute = call[4],
+            _computes = call.Object<TupleObject>(4),
         };
 }

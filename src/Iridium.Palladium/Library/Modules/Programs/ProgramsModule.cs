@@ -13,15 +13,6 @@ internal static class ProgramsModule
     public const string Prefix = "iridium.";
 
     /// <summary>
-    /// A function that new code cannot import. The snapshots and journals of earlier versions refer to it, so it keeps
-    /// its result, which now means nothing to a node.
-    /// </summary>
-    public const string RetiredFunction = "secret";
-
-    /// <summary>Keeps a name short enough to validate without a charge for its length.</summary>
-    private const int MaxSecretNameLength = 64;
-
-    /// <summary>
     /// The price of a request that addresses a program, which the host must find, perhaps in its store.
     /// </summary>
     private const int MessageFuel = 1500;
@@ -292,7 +283,6 @@ internal static class ProgramsModule
                 { "find", "name, /", (ref call) => Ask(ref call, "find", call.String(0)) },
                 { "instance", "deployment, key=''", Instance },
                 { "label", "**labels", ProgramLabels.Set },
-                { RetiredFunction, "name, /", Secret },
                 { "migration", "function, /", MarkMigration },
                 { "upgrading", "", (ref call) => call.Machine.IsUpgrading },
                 { "me", "", (ref call) => Ask(ref call, "me") },
@@ -477,18 +467,6 @@ internal static class ProgramsModule
         if (deployment.Contains('/'))
             return call.ValueError("a deployment's name has no slash; pass the key as the second argument");
         return new ProgramObject(key.Length == 0 ? deployment : call.NewString($"{deployment}/{key}").String!);
-    }
-
-    [Bounded("It rejects more than MaxSecretNameLength characters first.")]
-    private static Value Secret(ref NativeCall call)
-    {
-        string name = call.String(0);
-        bool isName =
-            name.Length is > 0 and <= MaxSecretNameLength
-            && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '-');
-        return isName
-            ? call.NewString("<iridium-secret:" + name + ">")
-            : call.ValueError("a secret's name is 1 to 64 of A-Z a-z 0-9 . _ -");
     }
 
     private static Value Start(ref NativeCall call)
