@@ -6,7 +6,6 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Iridium.Palladium.Errors;
-using Iridium.Palladium.Library.Formatting;
 using Iridium.Palladium.Library.Modules.Collections;
 using Iridium.Palladium.Library.Modules.Dates;
 using Iridium.Palladium.Library.Modules.Decimals;
@@ -442,14 +441,8 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     }
 
     /// <summary>Spells a key as <c>json.dumps</c> does.</summary>
-    private static string KeyOf(double number)
-    {
-        if (!double.IsFinite(number))
-            return number.ToString(CultureInfo.InvariantCulture);
-        var text = new TextBuffer(Heap.Unlimited());
-        FloatText.AppendShortest(ref text, number);
-        return text.Finish();
-    }
+    private static string KeyOf(double number) =>
+        double.IsFinite(number) ? Library.Literals.Of(number) : number.ToString(CultureInfo.InvariantCulture);
 
     /// <summary>
     /// Returns an object's external representation, such as an enum member's value or a named tuple's fields.

@@ -66,6 +66,10 @@ public sealed class LibraryValueExchangeTests
         );
     }
 
+    [Fact]
+    public void A_float_key_keeps_its_sign() =>
+        Assert.Equal("""{"-1.5":1,"1.5":2,"-2.0":3}""", AsResult(Start("{-1.5: 1, 1.5: 2, -2.0: 3}")).GetRawText());
+
     [Theory]
     [InlineData("{1: 'a', '1': 'b'}")]
     [InlineData("{1: 'a', Level.LOW: 'b'}")]
