@@ -36,14 +36,8 @@ internal static class MatchMembers
         return Self(ref call);
     }
 
-    private static Value One(ref NativeCall call, Value group)
-    {
-        MatchObject match = Self(ref call);
-        int number = match.FindGroup(call.Meter, group);
-        if (number < 0)
-            return call.Raise(ErrorKind.IndexError, "no such group");
-        return match.Group(call.Heap, number) is { IsBound: true } text ? text : Value.None;
-    }
+    private static Value One(ref NativeCall call, Value group) =>
+        Find(ref call, group) is >= 0 and var number ? Self(ref call).Group(call.Heap, number, Value.None) : default;
 
     private static Value Group(ref NativeCall call)
     {
@@ -67,7 +61,7 @@ internal static class MatchMembers
         MatchObject match = ChargeForAllGroups(ref call);
         Value[] strings = call.Meter.NewArray<Value>(match.Groups);
         for (int index = 0; index < strings.Length; index++)
-            strings[index] = match.Group(call.Heap, index + 1) is { IsBound: true } text ? text : call[1];
+            strings[index] = match.Group(call.Heap, index + 1, call[1]);
         return new TupleObject(strings);
     }
 
@@ -77,22 +71,22 @@ internal static class MatchMembers
         var result = new DictObject(call.Heap);
         result.Reserve(call.Meter, match.Pattern.Program.Names.Count);
         foreach ((string name, int number) in match.Pattern.Program.Names)
-            result.Set(call.Heap, name, match.Group(call.Heap, number) is { IsBound: true } text ? text : call[1]);
+            result.Set(call.Heap, name, match.Group(call.Heap, number, call[1]));
         return result;
     }
 
     private static Value Start(ref NativeCall call) =>
-        Find(ref call) is >= 0 and var group ? Self(ref call).Start(group) : default(Value);
+        Find(ref call, call[1]) is >= 0 and var group ? Self(ref call).Start(group) : default(Value);
 
     private static Value End(ref NativeCall call) =>
-        Find(ref call) is >= 0 and var group ? Self(ref call).End(group) : default(Value);
+        Find(ref call, call[1]) is >= 0 and var group ? Self(ref call).End(group) : default(Value);
 
     private static Value Span(ref NativeCall call) =>
-        Find(ref call) is >= 0 and var group ? Span(Self(ref call), group) : default;
+        Find(ref call, call[1]) is >= 0 and var group ? Span(Self(ref call), group) : default;
 
-    private static int Find(ref NativeCall call)
+    private static int Find(ref NativeCall call, Value wanted)
     {
-        int group = Self(ref call).FindGroup(call.Meter, call[1]);
+        int group = Self(ref call).FindGroup(call.Meter, wanted);
         if (group < 0)
             call.Raise(ErrorKind.IndexError, "no such group");
         return group;

@@ -48,13 +48,8 @@ internal sealed class MatchObject(
 
     public int End(int group) => _marks[2 * group + 1];
 
-    /// <summary>Returns a group's text, or an unbound value if the group did not participate.</summary>
-    public Value Group(Heap heap, int group)
-    {
-        if (Start(group) < 0 || End(group) < 0)
-            return default;
-        return Subject.Slice(heap, Start(group), End(group));
-    }
+    /// <summary>Returns a group's text, or another value if the group did not participate.</summary>
+    public Value Group(Heap heap, int group, Value otherwise) => Subject.Group(heap, _marks, group, otherwise);
 
     public RegexSubject Subject => _subject ??= RegexSubject.Of(_source);
 

@@ -34,12 +34,8 @@ internal abstract class PatternCursor(Value source, int[] codes)
             Codes.AsSpan(Math.Min(from, Codes.Length)..Math.Clamp(to, Math.Min(from, Codes.Length), Codes.Length))
         );
 
-    protected int Take([Bounded("Callers pass a literal.")] string message)
-    {
-        if (Next == End)
-            throw Error(message);
-        return Codes[Position++];
-    }
+    protected int Take([Bounded("Callers pass a literal.")] string message, int back = 0) =>
+        Next == End ? throw Error(message, back) : Codes[Position++];
 
     [Bounded("Callers pass a literal.")]
     protected string ReadUntil(char terminator, string what)
@@ -60,12 +56,11 @@ internal abstract class PatternCursor(Value source, int[] codes)
         return Written(start, Position - 1);
     }
 
-    protected int TakeEscaped()
-    {
-        if (Next == End)
-            throw Error("bad escape (end of pattern)", 1);
-        return Codes[Position++];
-    }
+    protected int TakeEscaped() => Take("bad escape (end of pattern)", 1);
+
+    /// <summary>Returns the character that an escape such as <c>\n</c> stands for; -1 for any other.</summary>
+    protected static int ControlOf(int code) =>
+        code < 128 && "abfnrtv\\".IndexOf((char)code) is >= 0 and var index ? "\a\b\f\n\r\t\v\\"[index] : -1;
 
     /// <summary>Reads the rest of an octal escape, whose backslash is at the start.</summary>
     [Bounded("An octal escape has at most four characters.")]

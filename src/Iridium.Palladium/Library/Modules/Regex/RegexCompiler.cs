@@ -38,8 +38,18 @@ internal sealed class RegexCompiler
         RuntimeHelpers.EnsureSufficientExecutionStack();
         switch (node)
         {
-            case RegexNode.Character or RegexNode.AnyBut or RegexNode.AnyCharacter or RegexNode.OneOf:
-                AddCharacter(node);
+            case RegexNode.Character character:
+                Emit(RegexOperation.Character, character.Code);
+                break;
+            case RegexNode.AnyBut other:
+                Emit(RegexOperation.AnyBut, other.Code);
+                break;
+            case RegexNode.AnyCharacter any:
+                Emit(any.AlsoNewline ? RegexOperation.Any : RegexOperation.AnyInLine, 0);
+                break;
+            case RegexNode.OneOf oneOf:
+                Emit(RegexOperation.OneOf, _sets.Count);
+                _sets.Add(oneOf.Set);
                 break;
             case RegexNode.Sequence sequence:
                 AddSequence(sequence, next);
@@ -75,26 +85,6 @@ internal sealed class RegexCompiler
                 break;
             default:
                 Emit(RegexOperation.Fail);
-                break;
-        }
-    }
-
-    private void AddCharacter(RegexNode node)
-    {
-        switch (node)
-        {
-            case RegexNode.Character character:
-                Emit(RegexOperation.Character, character.Code);
-                break;
-            case RegexNode.AnyBut other:
-                Emit(RegexOperation.AnyBut, other.Code);
-                break;
-            case RegexNode.AnyCharacter any:
-                Emit(any.AlsoNewline ? RegexOperation.Any : RegexOperation.AnyInLine, 0);
-                break;
-            case RegexNode.OneOf oneOf:
-                Emit(RegexOperation.OneOf, _sets.Count);
-                _sets.Add(oneOf.Set);
                 break;
         }
     }
@@ -146,28 +136,15 @@ internal sealed class RegexCompiler
     }
 
     /// <summary>Returns the character that every match of a node starts with, or -1.</summary>
-    private static int FirstCharacter(RegexNode? node)
-    {
-        while (true)
+    private static int FirstCharacter(RegexNode? node) =>
+        node switch
         {
-            switch (node)
-            {
-                case RegexNode.Character character:
-                    return character.Code;
-                case RegexNode.Sequence { Parts.Length: > 0 } sequence:
-                    node = sequence.Parts[0];
-                    break;
-                case RegexNode.Group group:
-                    node = group.Body;
-                    break;
-                case RegexNode.Repeat { Minimum: > 0 } repeat:
-                    node = repeat.Body;
-                    break;
-                default:
-                    return -1;
-            }
-        }
-    }
+            RegexNode.Character character => character.Code,
+            RegexNode.Sequence { Parts: [var first, ..] } => FirstCharacter(first),
+            RegexNode.Group group => FirstCharacter(group.Body),
+            RegexNode.Repeat { Minimum: > 0 } repeat => FirstCharacter(repeat.Body),
+            _ => -1,
+        };
 
     private void AddRepeat(RegexNode.Repeat repeat, RegexNode? next)
     {
@@ -182,7 +159,7 @@ internal sealed class RegexCompiler
                 _ => RegexOperation.PossessiveRun,
             };
             Emit(run, repeat.Minimum, repeat.Maximum, FirstCharacter(next));
-            AddCharacter(repeat.Body);
+            Add(repeat.Body);
         }
         else if (repeat.Kind == RepeatKind.Possessive)
             AddHeld(() => AddLoop(repeat, isGreedy: true));

@@ -51,22 +51,11 @@ internal sealed partial class RegexParser
     /// <summary>The character that an escape stands for.</summary>
     private int ParseCode(int code, int start, bool inSet)
     {
+        // Outside a set, ParseEscape has taken \b for a boundary.
+        if (ControlOf(code) is >= 0 and var control)
+            return control;
         switch (code)
         {
-            case 'a':
-                return 7;
-            case 'b' when inSet:
-                return 8;
-            case 'f':
-                return '\f';
-            case 'n':
-                return '\n';
-            case 'r':
-                return '\r';
-            case 't':
-                return '\t';
-            case 'v':
-                return '\v';
             case 'x':
                 return ReadHexadecimal(2, start);
             case 'u' when _isString:
@@ -147,10 +136,8 @@ internal sealed partial class RegexParser
 
     private CharacterRange ParseSetItem(int start)
     {
-        if (Next == End)
-            throw Error("unterminated character set", Position - start);
         int from = Position;
-        int code = Codes[Position++];
+        int code = Take("unterminated character set", Position - start);
         if (code != '\\')
             return new CharacterRange(code, code);
         code = TakeEscaped();

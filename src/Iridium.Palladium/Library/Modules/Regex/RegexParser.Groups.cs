@@ -77,16 +77,14 @@ internal sealed partial class RegexParser
     private RegexNode ParseNamed(int start, RegexFlags flags)
     {
         if (Accept('<'))
-            return Capture(ReadName('>'), start, flags);
+            return Capture(CheckName(ReadUntil('>', "group name")), start, flags);
         if (!Accept('='))
         {
             Take("unexpected end of pattern");
             throw Error("unknown extension ?P" + Written(Position - 1, Position), 3);
         }
-        string name = ReadName(')');
-        if (!_names.TryGetValue(name, out int number))
-            throw Error($"unknown group name {Literals.Of(name)}", name.Length + 1);
-        return Reference(number, flags, name.Length + 1);
+        string name = ReadUntil(')', "group name");
+        return Reference(GroupNamed(name), flags, name.Length + 1);
     }
 
     /// <param name="flags">Determines case sensitivity.</param>
@@ -109,13 +107,14 @@ internal sealed partial class RegexParser
             throw Error("cannot refer to group defined in the same lookbehind subpattern");
     }
 
-    private string ReadName(char terminator)
-    {
-        string name = ReadUntil(terminator, "group name");
-        if (!IsIdentifier(name))
-            throw Error($"bad character in group name {Literals.Of(name)}", name.Length + 1);
-        return name;
-    }
+    /// <param name="name">What has just been read, without its terminator.</param>
+    private string CheckName(string name) =>
+        IsIdentifier(name) ? name : throw Error($"bad character in group name {Literals.Of(name)}", name.Length + 1);
+
+    private int GroupNamed(string name) =>
+        _names.TryGetValue(CheckName(name), out int number)
+            ? number
+            : throw Error($"unknown group name {Literals.Of(name)}", name.Length + 1);
 
     private bool IsIdentifier(string name)
     {
@@ -132,13 +131,8 @@ internal sealed partial class RegexParser
 
     private void SkipComment(int start)
     {
-        while (Next != ')')
-        {
-            if (Next == End)
-                throw Error("missing ), unterminated comment", Position - start);
-            Position++;
-        }
-        Position++;
+        while (!Accept(')'))
+            Take("missing ), unterminated comment", Position - start);
     }
 
     private RegexNode ParseLookbehind(int start, RegexFlags flags)
@@ -160,14 +154,10 @@ internal sealed partial class RegexParser
     private RegexNode ParseConditional(int start, RegexFlags flags)
     {
         string name = ReadUntil(')', "group name");
+        int number;
         if (!name.All(char.IsAsciiDigit))
-        {
-            if (!IsIdentifier(name))
-                throw Error($"bad character in group name {Literals.Of(name)}", name.Length + 1);
-            if (!_names.ContainsKey(name))
-                throw Error($"unknown group name {Literals.Of(name)}", name.Length + 1);
-        }
-        if (!_names.TryGetValue(name, out int number))
+            number = GroupNamed(name);
+        else
         {
             if (!int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out number))
                 throw Error("invalid group reference " + name, name.Length + 1);

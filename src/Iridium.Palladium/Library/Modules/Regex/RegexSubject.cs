@@ -59,6 +59,12 @@ internal sealed class RegexSubject(Value source)
         return text.Length == _text.Length ? _text : heap.Meter.CopyString(text);
     }
 
+    /// <param name="marks">The start and the end of each group, which are -1 if it did not participate.</param>
+    public Value Group(Heap heap, ReadOnlySpan<int> marks, int group, Value otherwise) =>
+        marks[2 * group] < 0 || marks[2 * group + 1] < 0
+            ? otherwise
+            : Slice(heap, marks[2 * group], marks[2 * group + 1]);
+
     /// <summary>Appends a part; a byte becomes the character of that number.</summary>
     public void AppendTo(ref TextBuffer result, int start, int end)
     {

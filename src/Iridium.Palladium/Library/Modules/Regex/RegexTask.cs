@@ -216,7 +216,7 @@ internal sealed class RegexTask : NativeIterator
                 ListObject list = List(heap.Meter);
                 list.Add(heap, _subject!.Slice(heap, _copied, start));
                 for (int group = 1; group <= program.Groups; group++)
-                    list.Add(heap, Group(heap, marks, group, Value.None));
+                    list.Add(heap, _subject.Group(heap, marks, group, Value.None));
                 break;
             default:
                 Replace(heap, marks);
@@ -259,18 +259,13 @@ internal sealed class RegexTask : NativeIterator
     private Value MatchedStrings(Heap heap, RegexProgram program, ReadOnlySpan<int> marks)
     {
         if (program.Groups <= 1)
-            return Group(heap, marks, program.Groups, _subject!.Slice(heap, 0, 0));
+            return _subject!.Group(heap, marks, program.Groups, _subject.Slice(heap, 0, 0));
         heap.Meter.Take(TupleObject.BytesFor(0));
         Value[] strings = heap.Meter.NewArray<Value>(program.Groups);
         for (int group = 1; group <= strings.Length; group++)
-            strings[group - 1] = Group(heap, marks, group, _subject!.Slice(heap, 0, 0));
+            strings[group - 1] = _subject!.Group(heap, marks, group, _subject.Slice(heap, 0, 0));
         return new TupleObject(strings);
     }
-
-    private Value Group(Heap heap, ReadOnlySpan<int> marks, int group, Value otherwise) =>
-        marks[2 * group] < 0 || marks[2 * group + 1] < 0
-            ? otherwise
-            : _subject!.Slice(heap, marks[2 * group], marks[2 * group + 1]);
 
     private void Replace(Heap heap, ReadOnlySpan<int> marks)
     {

@@ -91,9 +91,8 @@ internal sealed class SubstitutionTemplate(Heap heap, Value source, int[] codes,
                     AddGroup(number, Position - start - 1);
                 return;
         }
-        int index = "abfnrtv\\".IndexOf((char)code);
-        if (code < 128 && index >= 0)
-            _text.Append("\a\b\f\n\r\t\v\\"[index]);
+        if (ControlOf(code) is >= 0 and var control)
+            _text.Append((char)control);
         else if (code is >= 'a' and <= 'z' or >= 'A' and <= 'Z')
             throw Error($"bad escape \\{(char)code}", 2);
         else
