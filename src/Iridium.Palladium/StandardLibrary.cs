@@ -104,8 +104,8 @@ internal sealed class StandardLibrary : ILibrary
     private static IEnumerable<(ClassObject Type, MemberTable Table)> Tables() =>
         [
             .. CoreMembers.Tables.Select(table => (table.Key, table.Value)),
-            (Classes.Object, ObjectFormatting.Table),
-            (Classes.Of(ErrorKind.BaseException), ObjectFormatting.Table),
+            (Classes.Object, OutputFunctions.ObjectMembers),
+            (Classes.Of(ErrorKind.BaseException), OutputFunctions.ObjectMembers),
             (Classes.Type, Library.TypeMembers.Table),
             (MappingProxy.Type, MappingProxy.Table),
             (UnionType.Type, UnionType.Table),

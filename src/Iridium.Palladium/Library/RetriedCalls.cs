@@ -19,6 +19,10 @@ internal static class RetriedCalls
         return call.Defer(prelude, call.Function!, place, new TupleObject(arguments));
     }
 
+    /// <summary>Gives a method its key, which is its first argument, after any <c>__index__</c> has run.</summary>
+    public static Native WithIndex(Native method) =>
+        (ref call) => NeedsIndex(call.Machine, call[1]) ? After(ref call, "with_index", 1) : method(ref call);
+
     /// <summary>Whether a key, or part of a slice, must be converted by <c>__index__</c>.</summary>
     public static bool NeedsIndex(ValueMachine machine, Value key) =>
         key.Ref is SliceObject slice

@@ -10,7 +10,7 @@ internal static class OutputFunctions
     public static MemberTable Table { get; } =
         new()
         {
-            { "repr", "obj, /", Representation },
+            { "repr", "obj, /", (ref call) => Repr(ref call, isOwn: false) },
             { "ascii", "obj, /", Ascii },
             { "format", "value, format_spec='', /", Format },
             { "print", "*args, sep=None, end=None, file=None, flush=False", Print },
@@ -21,30 +21,40 @@ internal static class OutputFunctions
             { "_parts", "value, /", Parts },
         };
 
-    private static Value Representation(ref NativeCall call)
+    /// <summary>The default formatting of objects.</summary>
+    public static MemberTable ObjectMembers { get; } =
+        new()
+        {
+            { "__repr__", "self, /", (ref call) => Repr(ref call, isOwn: true) },
+            { "__str__", "self, /", (ref call) => Text(ref call, call[0], isOwn: true) },
+            {
+                "__format__",
+                "self, format_spec, /",
+                (ref call) => Format(ref call, call[0], call.String(1), isOwn: true)
+            },
+        };
+
+    private static Value Repr(ref NativeCall call, bool isOwn)
     {
         var buffer = new TextBuffer(call.Heap);
-        if (Formatting.Representation.TryAppend(ref buffer, call.Machine, call[0]))
+        if (Representation.TryAppend(ref buffer, call.Machine, call[0], isOwn))
             return buffer.Finish();
         buffer.Release();
-        return DeferRepr(ref call, call[0]);
+        return DeferRepr(ref call, call[0], isOwn);
     }
 
     /// <summary>Defers to the prelude for values that only user code can format.</summary>
-    private static Value DeferRepr(ref NativeCall call, Value value)
+    private static Value DeferRepr(ref NativeCall call, Value value, bool isOwn = false)
     {
         if (call.Machine.Outcome != NativeOutcome.Nothing)
             return default;
-        return Formatting.Representation.HasUserFormatting(call.Machine, value)
-            ? CallFormatter(ref call, value, "__repr__", "repr_by_method")
-            : DeferOwnRepr(ref call, value);
-    }
-
-    /// <summary>Either a part of the value needs user code, or its own native method does.</summary>
-    public static Value DeferOwnRepr(ref NativeCall call, Value value) =>
-        NativeFormatter(ref call, value, "__repr__") is { } native
+        if (!isOwn && Representation.HasUserFormatting(call.Machine, value))
+            return CallFormatter(ref call, value, "__repr__", "repr_by_method");
+        // Either a part of the value needs user code, or its own native method does.
+        return NativeFormatter(ref call, value, "__repr__") is { } native
             ? call.Call(native, value)
             : call.Defer("repr_by_parts", value);
+    }
 
     private static NativeFunction? NativeFormatter(ref NativeCall call, Value value, string method) =>
         value.Ref is LibraryObject item
@@ -66,7 +76,7 @@ internal static class OutputFunctions
         if (value.Ref is string)
             return value;
         var buffer = new TextBuffer(call.Heap);
-        if (Formatting.Representation.TryAppendText(ref buffer, call.Machine, value, isOwn))
+        if (Representation.TryAppendText(ref buffer, call.Machine, value, isOwn))
             return buffer.Finish();
         buffer.Release();
         return DeferStr(ref call, value, isOwn);
@@ -78,7 +88,7 @@ internal static class OutputFunctions
             return default;
         if (NativeFormatter(ref call, value, "__str__") is { } native)
             return call.Call(native, value);
-        if (!isOwn && Formatting.Representation.HasUserFormatting(call.Machine, value, "__str__"))
+        if (!isOwn && Representation.HasUserFormatting(call.Machine, value, "__str__"))
             return CallFormatter(ref call, value, "__str__", "str_by_method");
         if (value.Ref is not ExceptionObject { Arguments.Count: > 0 } exception)
             return DeferRepr(ref call, value.Ref is MappingProxy proxy ? proxy.Dict : value);
@@ -91,7 +101,7 @@ internal static class OutputFunctions
     private static Value Ascii(ref NativeCall call)
     {
         var buffer = new TextBuffer(call.Heap);
-        if (Formatting.Representation.TryAppend(ref buffer, call.Machine, call[0]))
+        if (Representation.TryAppend(ref buffer, call.Machine, call[0]))
             return Literals.ToAscii(call.Heap, buffer.Finish());
         buffer.Release();
         return call.DeferIfNeeded("ascii_by_program", call[0]);
@@ -105,7 +115,7 @@ internal static class OutputFunctions
     }
 
     /// <summary>Implements <c>format</c>, deferring to user code if necessary.</summary>
-    public static Value Format(ref NativeCall call, Value value, string specification, bool isOwn = false)
+    private static Value Format(ref NativeCall call, Value value, string specification, bool isOwn = false)
     {
         if (value.Ref is string && specification.Length == 0)
             return value;
@@ -114,7 +124,7 @@ internal static class OutputFunctions
             return buffer.Finish();
         buffer.Release();
         bool mayCallMethod = call.Machine.Outcome == NativeOutcome.Nothing && !isOwn;
-        if (mayCallMethod && Formatting.Representation.HasUserFormatting(call.Machine, value, "__format__"))
+        if (mayCallMethod && Representation.HasUserFormatting(call.Machine, value, "__format__"))
             return call.Defer("format_by_method", value, specification);
         return DeferStr(ref call, value);
     }
@@ -137,7 +147,7 @@ internal static class OutputFunctions
         {
             if (index > 0)
                 buffer.Append(separator);
-            if (Formatting.Representation.TryAppendText(ref buffer, call.Machine, values[index]))
+            if (Representation.TryAppendText(ref buffer, call.Machine, values[index]))
                 continue;
             buffer.Release();
             if (call.Machine.Outcome != NativeOutcome.Nothing)
@@ -193,7 +203,7 @@ internal static class OutputFunctions
     private static Value Input(ref NativeCall call)
     {
         Value prompt = call[0];
-        if (Formatting.Representation.HasUserFormatting(call.Machine, prompt, "__str__"))
+        if (Representation.HasUserFormatting(call.Machine, prompt, "__str__"))
             return call.Defer("input_by_program", prompt);
         Value text = Text(ref call, prompt);
         if (!text.IsBound)

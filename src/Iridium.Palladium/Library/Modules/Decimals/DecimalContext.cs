@@ -226,6 +226,21 @@ internal sealed class DecimalContext : LibraryObject
         return roundsTowardZero ? Largest(number.IsNegative) : DecimalObject.Infinity(number.IsNegative);
     }
 
+    /// <summary>Runs an operation that rounds in one way, whatever the context's rounding is.</summary>
+    public DecimalObject WithRounding(DecimalRounding rounding, Func<DecimalObject> operation)
+    {
+        DecimalRounding own = Rounding;
+        Rounding = rounding;
+        try
+        {
+            return operation();
+        }
+        finally
+        {
+            Rounding = own;
+        }
+    }
+
     public DecimalObject Largest(bool isNegative)
     {
         PowersOfTen.Charge(Meter, Precision);

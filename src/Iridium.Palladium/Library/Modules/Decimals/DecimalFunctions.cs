@@ -166,19 +166,8 @@ internal static class DecimalFunctions
         return context.Finish(result);
     }
 
-    private static DecimalObject FinishHalfEven(DecimalContext context, DecimalObject number)
-    {
-        DecimalRounding rounding = context.Rounding;
-        context.Rounding = DecimalRounding.HalfEven;
-        try
-        {
-            return context.Finish(number);
-        }
-        finally
-        {
-            context.Rounding = rounding;
-        }
-    }
+    private static DecimalObject FinishHalfEven(DecimalContext context, DecimalObject number) =>
+        context.WithRounding(DecimalRounding.HalfEven, () => context.Finish(number));
 
     /// <summary>A number that overflows, or for a negative direction underflows, when it is rounded.</summary>
     private static DecimalObject BeyondRange(bool isNegative, int direction) =>

@@ -367,17 +367,9 @@ internal static class DecimalMembers
     {
         if (!number.IsFinite)
             return number.IsNan || number.IsNegative == isDown ? number : context.Largest(number.IsNegative);
-        DecimalRounding rounding = context.Rounding;
-        context.Rounding = isDown ? DecimalRounding.Floor : DecimalRounding.Ceiling;
+        DecimalRounding rounding = isDown ? DecimalRounding.Floor : DecimalRounding.Ceiling;
         var tiny = new DecimalObject(isDown, 1, context.Emin - context.Precision);
-        try
-        {
-            return DecimalArithmetic.Add(context, number, tiny);
-        }
-        finally
-        {
-            context.Rounding = rounding;
-        }
+        return context.WithRounding(rounding, () => DecimalArithmetic.Add(context, number, tiny));
     }
 
     [Bounded("The price of a greatest common divisor also covers the divisions by it.")]

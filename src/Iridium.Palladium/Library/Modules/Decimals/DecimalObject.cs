@@ -89,6 +89,11 @@ internal sealed class DecimalObject : LibraryObject
 
     public bool IsZero => SmallDigits == 0;
 
+    private int Sign =>
+        IsZero ? 0
+        : IsNegative ? -1
+        : 1;
+
     /// <summary>The exponent of the most significant digit.</summary>
     [ChargedByCaller("The number, with Charge.")]
     public long Adjusted => _exponent + DigitCount - 1;
@@ -165,14 +170,7 @@ internal sealed class DecimalObject : LibraryObject
             return first.CompareTo(second);
         if (left.IsNan || right.IsNan)
             return 2;
-        int a =
-            left.IsZero ? 0
-            : left.IsNegative ? -1
-            : 1;
-        int b =
-            right.IsZero ? 0
-            : right.IsNegative ? -1
-            : 1;
+        (int a, int b) = (left.Sign, right.Sign);
         if (a != b)
             return a.CompareTo(b);
         if (a == 0)

@@ -81,9 +81,9 @@ internal sealed partial class JsonReader
                 start = at + 2;
                 if (text[at + 1] == 'u')
                 {
-                    if (!TryReadCode(start, out char unit))
+                    if (!TryReadCode(start, out ushort code))
                         return FailInString(heap, "Invalid \\uXXXX escape", start - 1);
-                    result.Append(unit);
+                    result.Append((char)code);
                     start += 4;
                 }
                 else
@@ -100,18 +100,12 @@ internal sealed partial class JsonReader
         }
     }
 
-    private bool TryReadCode(int start, out char unit)
+    private bool TryReadCode(int start, out ushort code)
     {
-        unit = default;
-        int code = 0;
-        for (int index = start; index < start + 4; index++)
-        {
-            if (index >= _text!.Length || !char.IsAsciiHexDigit(_text[index]))
-                return false;
-            code = code * 16 + (_text[index] <= '9' ? _text[index] - '0' : (_text[index] | 0x20) - 'a' + 10);
-        }
-        unit = (char)code;
-        return true;
+        code = 0;
+        // TryParse would ignore null characters after the digits.
+        return _text.AsSpan(start) is [_, _, _, not '\0', ..] rest
+            && ushort.TryParse(rest[..4], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out code);
     }
 
     private string FailInString(Heap heap, string message, int offset)

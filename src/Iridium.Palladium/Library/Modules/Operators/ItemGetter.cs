@@ -35,40 +35,34 @@ internal sealed class ItemGetter(TupleObject? keys) : LibraryObject(Type), IComp
     public Value TryGet(ValueMachine machine, Value source)
     {
         if (_keys!.Count == 1)
-            return TryGet(machine.Heap, source, _keys[0], out Value only) ? only : default;
+            return Find(machine.Heap, source, _keys[0]);
         machine.Meter.Work(_keys.Count);
         machine.Meter.Take(TupleObject.BytesFor(0));
         Value[] items = machine.Meter.NewArray<Value>(_keys.Count);
         for (int index = 0; index < items.Length; index++)
-            if (!TryGet(machine.Heap, source, _keys[index], out items[index]))
+        {
+            items[index] = Find(machine.Heap, source, _keys[index]);
+            if (!items[index].IsBound)
                 return default;
+        }
         return new TupleObject(items);
     }
 
-    /// <returns>False if the machine must perform the lookup or raise the error.</returns>
-    private static bool TryGet(Heap heap, Value source, Value key, out Value item)
-    {
-        item = default;
-        switch (source.Ref)
+    /// <returns>An unbound value if the machine must perform the lookup or raise the error.</returns>
+    private static Value Find(Heap heap, Value source, Value key) =>
+        source.Ref switch
         {
-            case TupleObject tuple when key.IsInteger:
-                return TryGet(tuple.Items, key.Bits, out item);
-            case ListObject { Class.IsBuiltIn: true } list when key.IsInteger:
-                return TryGet(list.Items, key.Bits, out item);
-            case DictObject { Class.IsBuiltIn: true } dict when dict.TryFind(heap, key, out int place) && place >= 0:
-                item = dict.ItemAt(place);
-                return true;
-            default:
-                return false;
-        }
-    }
+            TupleObject tuple when key.IsInteger => ItemAt(tuple.Items, key.Bits),
+            ListObject { Class.IsBuiltIn: true } list when key.IsInteger => ItemAt(list.Items, key.Bits),
+            DictObject { Class.IsBuiltIn: true } dict when dict.TryFind(heap, key, out int place) && place >= 0 =>
+                dict.ItemAt(place),
+            _ => default,
+        };
 
-    private static bool TryGet(ReadOnlySpan<Value> items, long index, out Value item)
+    private static Value ItemAt(ReadOnlySpan<Value> items, long index)
     {
         if (index < 0)
             index += items.Length;
-        bool isThere = (ulong)index < (ulong)items.Length;
-        item = isThere ? items[(int)index] : default;
-        return isThere;
+        return (ulong)index < (ulong)items.Length ? items[(int)index] : default;
     }
 }

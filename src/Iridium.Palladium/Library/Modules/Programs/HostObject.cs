@@ -93,20 +93,7 @@ internal sealed class HostMethod(HostObject? target, string name) : LibraryObjec
     public static ClassObject Type { get; } =
         new("HostMethod", "iridium", Classes.Object, static () => new HostMethod(null, ""));
 
-    public static MemberTable Table { get; } =
-        new()
-        {
-            {
-                "__call__",
-                "self, /, *arguments, **named",
-                (ref call) =>
-                    call.Object<HostMethod>(0) is var method
-                        ? call.RequestFromHost(
-                            new TupleObject([(Value)method._name!, new TupleObject(call[1], call[2]), method._target!])
-                        )
-                        : default
-            },
-        };
+    public static MemberTable Table { get; } = new() { { "__call__", "self, /, *arguments, **named", Call } };
 
     /// <summary>Returns the object whose method a request calls; null for a host function.</summary>
     public static HostObject? TargetOf(HostRequest request) =>
@@ -116,5 +103,13 @@ internal sealed class HostMethod(HostObject? target, string name) : LibraryObjec
     {
         fields.Visit(ref _target);
         fields.Visit(ref _name);
+    }
+
+    private static Value Call(ref NativeCall call)
+    {
+        var method = call.Object<HostMethod>(0);
+        return call.RequestFromHost(
+            new TupleObject([method._name!, new TupleObject(call[1], call[2]), method._target!])
+        );
     }
 }

@@ -12,24 +12,7 @@ internal sealed class ProgramFunction(string program, string name) : LibraryObje
     public static ClassObject Type { get; } =
         new("ProgramFunction", "iridium", Classes.Object, static () => new ProgramFunction("", ""));
 
-    public static MemberTable Table { get; } =
-        new()
-        {
-            {
-                "__call__",
-                "self, /, *arguments, **named",
-                (ref call) =>
-                    call.Object<ProgramFunction>(0) is var function
-                        ? ProgramsModule.Ask(
-                            ref call,
-                            "call",
-                            function.Program,
-                            function.Name,
-                            new TupleObject(call[1], call[2])
-                        )
-                        : default
-            },
-        };
+    public static MemberTable Table { get; } = new() { { "__call__", "self, /, *arguments, **named", Call } };
 
     public string Program => _program!;
 
@@ -42,4 +25,10 @@ internal sealed class ProgramFunction(string program, string name) : LibraryObje
     }
 
     public void AddParts(Parts parts) => parts.Add("<function ").Add(Name).Add(" of program ").Add(Program).Add(">");
+
+    private static Value Call(ref NativeCall call)
+    {
+        var function = call.Object<ProgramFunction>(0);
+        return ProgramsModule.Ask(ref call, "call", function.Program, function.Name, new TupleObject(call[1], call[2]));
+    }
 }

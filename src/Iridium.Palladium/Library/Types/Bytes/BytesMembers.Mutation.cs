@@ -9,8 +9,8 @@ internal static partial class BytesMembers
     {
         table.Add("__new__", "cls, source=, encoding=, errors=", NewArray);
         table.Add("__init__", "self, source=, encoding=, errors=", Initialize);
-        table.Add("__setitem__", "self, key, value, /", SetItem);
-        table.Add("__delitem__", "self, key, /", DeleteItem);
+        table.Add("__setitem__", "self, key, value, /", RetriedCalls.WithIndex(SetItem));
+        table.Add("__delitem__", "self, key, /", RetriedCalls.WithIndex(DeleteItem));
         table.Add("__iadd__", "self, value, /", (ref call) => Extend(ref call, call[0]));
         table.Add("__imul__", "self, value, /", (ref call) => call.Defer("repeat_in_place", call[0], call[1]));
         table.Add("append", "self, item, /", Append);
@@ -69,8 +69,6 @@ internal static partial class BytesMembers
 
     private static Value SetItem(ref NativeCall call)
     {
-        if (RetriedCalls.NeedsIndex(call.Machine, call[1]))
-            return RetriedCalls.After(ref call, "with_index", 1);
         ByteArrayObject array = Target(ref call);
         if (call[1].Ref is not SliceObject slice)
         {
@@ -94,8 +92,6 @@ internal static partial class BytesMembers
 
     private static Value DeleteItem(ref NativeCall call)
     {
-        if (RetriedCalls.NeedsIndex(call.Machine, call[1]))
-            return RetriedCalls.After(ref call, "with_index", 1);
         ByteArrayObject array = Target(ref call);
         if (call[1].Ref is not SliceObject slice)
             return Replace(ref call, IndexAt(ref call, array.Count), 1, []);

@@ -23,7 +23,7 @@ internal static partial class BytesMembers
         {
             { "__len__", "self, /", (ref call) => Self(ref call).Length },
             { "__iter__", "self, /", (ref call) => IteratorObject.Over(PlainData.Unwrap(call[0]))! },
-            { "__getitem__", "self, key, /", GetItem },
+            { "__getitem__", "self, key, /", RetriedCalls.WithIndex(GetItem) },
             { "__contains__", "self, key, /", Contains },
             { "__add__", "self, value, /", Add },
             { "__mul__", "self, value, /", Multiply },
@@ -147,8 +147,6 @@ internal static partial class BytesMembers
 
     private static Value GetItem(ref NativeCall call)
     {
-        if (RetriedCalls.NeedsIndex(call.Machine, call[1]))
-            return RetriedCalls.After(ref call, "with_index", 1);
         ReadOnlySpan<byte> bytes = Self(ref call);
         if (call[1].Ref is not SliceObject slice)
             return (long)bytes[IndexAt(ref call, bytes.Length)];

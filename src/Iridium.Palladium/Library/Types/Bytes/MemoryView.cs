@@ -30,8 +30,8 @@ internal sealed class MemoryView() : LibraryObject(Type)
             },
             { "__len__", "self, /", (ref call) => Self(ref call)._count },
             { "__iter__", "self, /", (ref call) => call.Defer("iterate_items", Self(ref call)) },
-            { "__getitem__", "self, key, /", GetItem },
-            { "__setitem__", "self, key, value, /", SetItem },
+            { "__getitem__", "self, key, /", RetriedCalls.WithIndex(GetItem) },
+            { "__setitem__", "self, key, value, /", RetriedCalls.WithIndex(SetItem) },
             {
                 "__delitem__",
                 "self, key, /",
@@ -267,16 +267,12 @@ internal sealed class MemoryView() : LibraryObject(Type)
 
     private static Value GetItem(ref NativeCall call)
     {
-        if (RetriedCalls.NeedsIndex(call.Machine, call[1]))
-            return RetriedCalls.After(ref call, "with_index", 1);
         MemoryView view = Self(ref call);
         return call[1].Ref is SliceObject slice ? view.Slice(slice) : view.Read(call.Meter, view.IndexAt(ref call));
     }
 
     private static Value SetItem(ref NativeCall call)
     {
-        if (RetriedCalls.NeedsIndex(call.Machine, call[1]))
-            return RetriedCalls.After(ref call, "with_index", 1);
         MemoryView view = Self(ref call);
         if (view._isReadOnly)
             return call.TypeError("cannot modify read-only memory");

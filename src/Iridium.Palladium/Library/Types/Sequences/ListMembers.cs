@@ -16,15 +16,15 @@ internal static class ListMembers
             { "__len__", "self, /", (ref call) => Self(ref call).Count },
             { "__iter__", "self, /", (ref call) => new IteratorObject(IteratorKind.List, call[0]) },
             { "__reversed__", "self, /", (ref call) => new IteratorObject(IteratorKind.ReversedList, call[0]) },
-            { "__getitem__", "self, key, /", GetItem },
-            { "__setitem__", "self, key, value, /", SetItem },
-            { "__delitem__", "self, key, /", DeleteItem },
+            { "__getitem__", "self, key, /", RetriedCalls.WithIndex(GetItem) },
+            { "__setitem__", "self, key, value, /", RetriedCalls.WithIndex(SetItem) },
+            { "__delitem__", "self, key, /", RetriedCalls.WithIndex(DeleteItem) },
             { "__contains__", "self, key, /", (ref call) => SequenceItems.Contains(ref call, Self(ref call).Items) },
             { "__add__", "self, value, /", Add },
             { "__iadd__", "self, value, /", (ref call) => Extend(ref call, call[0]) },
             { "__mul__", "self, value, /", Multiply },
             { "__rmul__", "self, value, /", Multiply },
-            { "__imul__", "self, value, /", MultiplyInPlace },
+            { "__imul__", "self, value, /", RetriedCalls.WithIndex(MultiplyInPlace) },
             { "append", "self, object, /", Append },
             { "clear", "self, /", (ref call) => Self(ref call).Clear() },
             { "copy", "self, /", (ref call) => new ListObject(call.Meter, Self(ref call).Items) },
@@ -94,8 +94,6 @@ internal static class ListMembers
 
     private static Value GetItem(ref NativeCall call)
     {
-        if (RetriedCalls.NeedsIndex(call.Machine, call[1]))
-            return RetriedCalls.After(ref call, "with_index", 1);
         ListObject list = Self(ref call);
         if (call[1].Ref is SliceObject slice)
         {
@@ -109,8 +107,6 @@ internal static class ListMembers
 
     private static Value SetItem(ref NativeCall call)
     {
-        if (RetriedCalls.NeedsIndex(call.Machine, call[1]))
-            return RetriedCalls.After(ref call, "with_index", 1);
         ListObject list = Self(ref call);
         if (call[1].Ref is not SliceObject slice)
         {
@@ -141,8 +137,6 @@ internal static class ListMembers
 
     private static Value DeleteItem(ref NativeCall call)
     {
-        if (RetriedCalls.NeedsIndex(call.Machine, call[1]))
-            return RetriedCalls.After(ref call, "with_index", 1);
         ListObject list = Self(ref call);
         if (call[1].Ref is not SliceObject slice)
         {
@@ -187,8 +181,6 @@ internal static class ListMembers
 
     private static Value MultiplyInPlace(ref NativeCall call)
     {
-        if (RetriedCalls.NeedsIndex(call.Machine, call[1]))
-            return RetriedCalls.After(ref call, "with_index", 1);
         if (!Repetition.TryCount(call[1], out long count))
             return SingletonObject.NotImplemented;
         ListObject list = Self(ref call);

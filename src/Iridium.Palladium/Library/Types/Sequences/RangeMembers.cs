@@ -27,7 +27,7 @@ internal static class RangeMembers
             { "__bool__", "self, /", (ref call) => Self(ref call).Count > 0 },
             { "__iter__", "self, /", (ref call) => new IteratorObject(IteratorKind.Range, call[0]) },
             { "__reversed__", "self, /", (ref call) => Reverse(Self(ref call)) },
-            { "__getitem__", "self, key, /", GetItem },
+            { "__getitem__", "self, key, /", RetriedCalls.WithIndex(GetItem) },
             { "__contains__", "self, key, /", Contains },
             { "start", (ref call) => Self(ref call).Start },
             { "stop", (ref call) => Self(ref call).Stop },
@@ -81,8 +81,6 @@ internal static class RangeMembers
 
     private static Value GetItem(ref NativeCall call)
     {
-        if (RetriedCalls.NeedsIndex(call.Machine, call[1]))
-            return RetriedCalls.After(ref call, "with_index", 1);
         RangeObject range = Self(ref call);
         if (call[1].Ref is SliceObject slice)
             return Slice(call.Meter, slice, range.Start, range.Step, range.Count);

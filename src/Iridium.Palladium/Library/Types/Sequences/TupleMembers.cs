@@ -15,7 +15,7 @@ internal static class TupleMembers
             { "__len__", "self, /", (ref call) => Self(ref call).Count },
             { "__iter__", "self, /", (ref call) => new IteratorObject(IteratorKind.Tuple, call[0]) },
             { "__reversed__", "self, /", (ref call) => new IteratorObject(IteratorKind.ReversedTuple, call[0]) },
-            { "__getitem__", "self, key, /", GetItem },
+            { "__getitem__", "self, key, /", RetriedCalls.WithIndex(GetItem) },
             { "__contains__", "self, key, /", (ref call) => SequenceItems.Contains(ref call, Self(ref call).Items) },
             { "__add__", "self, value, /", Add },
             { "__mul__", "self, value, /", Multiply },
@@ -53,8 +53,6 @@ internal static class TupleMembers
 
     private static Value GetItem(ref NativeCall call)
     {
-        if (RetriedCalls.NeedsIndex(call.Machine, call[1]))
-            return RetriedCalls.After(ref call, "with_index", 1);
         TupleObject tuple = Self(ref call);
         bool isWhole =
             call[1].Ref is SliceObject { Start.IsNone: true, Stop.IsNone: true, Step.IsNone: true }

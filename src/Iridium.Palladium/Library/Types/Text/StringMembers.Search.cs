@@ -141,17 +141,12 @@ internal static partial class StringMembers
         });
     }
 
-    private static Value RemovePrefix(ref NativeCall call)
+    private static Value RemoveEnd(ref NativeCall call, bool atEnd)
     {
         string text = call.String(0);
-        string prefix = call.String(1);
-        return Has(call.Meter, text, prefix, atEnd: false) ? call.Meter.CopyString(text.AsSpan(prefix.Length)) : text;
-    }
-
-    private static Value RemoveSuffix(ref NativeCall call)
-    {
-        string text = call.String(0);
-        string suffix = call.String(1);
-        return Has(call.Meter, text, suffix, atEnd: true) ? call.Meter.CopyString(text.AsSpan(..^suffix.Length)) : text;
+        string part = call.String(1);
+        return Has(call.Meter, text, part, atEnd)
+            ? Piece(ref call, text.AsSpan(atEnd ? ..^part.Length : part.Length..))
+            : text;
     }
 }

@@ -20,7 +20,7 @@ internal static partial class StringMembers
             { "__str__", "self, /", (ref call) => call.String(0) },
             { "__len__", "self, /", (ref call) => call.Heap.CodePoints.Length(call.String(0)) },
             { "__iter__", "self, /", (ref call) => new IteratorObject(IteratorKind.String, call.String(0)) },
-            { "__getitem__", "self, key, /", GetItem },
+            { "__getitem__", "self, key, /", RetriedCalls.WithIndex(GetItem) },
             { "__contains__", "self, key, /", Contains },
             { "__add__", "self, value, /", Add },
             { "__mul__", "self, value, /", Multiply },
@@ -58,8 +58,8 @@ internal static partial class StringMembers
             { "lower", "self, /", Lower },
             { "lstrip", "self, chars=None, /", (ref call) => Strip(ref call, atStart: true, atEnd: false) },
             { "partition", "self, sep, /", (ref call) => Partition(ref call, isLast: false) },
-            { "removeprefix", "self, prefix, /", RemovePrefix },
-            { "removesuffix", "self, suffix, /", RemoveSuffix },
+            { "removeprefix", "self, prefix, /", (ref call) => RemoveEnd(ref call, atEnd: false) },
+            { "removesuffix", "self, suffix, /", (ref call) => RemoveEnd(ref call, atEnd: true) },
             { "replace", "self, old, new, /, count=-1", Replace },
             { "rfind", SearchParameters, (ref call) => Locate(ref call, isLast: true) },
             { "rindex", SearchParameters, (ref call) => OrNotFound(ref call, Locate(ref call, isLast: true)) },
@@ -102,8 +102,6 @@ internal static partial class StringMembers
 
     private static Value GetItem(ref NativeCall call)
     {
-        if (RetriedCalls.NeedsIndex(call.Machine, call[1]))
-            return RetriedCalls.After(ref call, "with_index", 1);
         string text = call.String(0);
         CodePoints points = call.Heap.CodePoints;
         int length = points.Length(text);
