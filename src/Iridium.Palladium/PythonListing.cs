@@ -21,9 +21,9 @@ internal static class PythonListing
             return null;
         var text = new StringBuilder();
         ValueMachine reader = new PythonMachine(image).Values;
-        foreach ((ModuleCode module, FunctionCode function) in Functions(image))
+        foreach ((ModuleCode module, FunctionBody function) in Functions(image))
         {
-            text.Append(CultureInfo.InvariantCulture, $"{module.File}: {function.QualifiedName}\n");
+            text.Append(CultureInfo.InvariantCulture, $"{module.File}: {function.Code.QualifiedName}\n");
             int shown = 0;
             foreach ((int address, _, int line) in Lines(image, module, function))
             {
@@ -33,7 +33,7 @@ internal static class PythonListing
                 text.Append(address == marked ? "=>" : "  ").Append(breakpoints?.Contains(address) == true ? '*' : ' ');
                 text.Append(
                     CultureInfo.InvariantCulture,
-                    $"{address, 11}  {Annotated(image, reader, function, address)}\n"
+                    $"{address, 11}  {Annotated(image, reader, function.Code, address)}\n"
                 );
             }
         }
@@ -46,7 +46,7 @@ internal static class PythonListing
 
     /// <summary>Returns the name and start address of each function, such as <c>Shop.total</c>.</summary>
     public static IEnumerable<(string Name, int Address)> Labels(VerifiedImage image) =>
-        Functions(image).Select(one => (one.Function.QualifiedName, image.AddressOf(one.Function.Start)));
+        Functions(image).Select(one => (one.Function.Code.QualifiedName, image.AddressOf(one.Function.Code.Start)));
 
     /// <summary>Returns whether any function of the image has an <c>import</c> of a module.</summary>
     internal static bool Imports(VerifiedImage image, string module) =>
@@ -72,21 +72,19 @@ internal static class PythonListing
         return meaning is null ? instruction : $"{instruction, -28}; {meaning}";
     }
 
-    private static IEnumerable<(ModuleCode Module, FunctionCode Function)> Functions(VerifiedImage image) =>
+    private static IEnumerable<(ModuleCode Module, FunctionBody Function)> Functions(VerifiedImage image) =>
         from function in image.Values?.Functions ?? []
         let module = function.Program.SourceOf(function.Code)
         where !module.IsLibrary
-        select (module, function.Code);
+        select (module, function);
 
-    private static IEnumerable<SourceLine> Lines(VerifiedImage image, ModuleCode module, FunctionCode function)
-    {
-        for (int index = 0, position = 0, line = 0; index < function.Length; index++)
-        {
-            while (position < function.Positions.Length && function.Positions[position].Instruction <= index)
-                line = function.Positions[position++].Line;
-            yield return new SourceLine(image.AddressOf(function.Start + index), module.File, line);
-        }
-    }
+    private static IEnumerable<SourceLine> Lines(VerifiedImage image, ModuleCode module, FunctionBody function) =>
+        from index in Enumerable.Range(0, function.Code.Length)
+        select new SourceLine(
+            image.AddressOf(function.Code.Start + index),
+            module.File,
+            function.PositionOf(index).Line
+        );
 
     /// <summary>Whether an image has a module that is not part of the library.</summary>
     internal static bool HasOwnModule(VerifiedImage image, string module) =>

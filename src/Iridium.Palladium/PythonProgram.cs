@@ -30,6 +30,7 @@ public sealed partial class PythonProgram
     private PythonMachine _machine;
     private readonly Limits _limits;
     private readonly PythonHost _host;
+    private readonly IEngine _engine;
     private PythonCalls _calls;
     private readonly List<VmEffect> _effects = [];
     private TestFakes? _fakes;
@@ -48,7 +49,8 @@ public sealed partial class PythonProgram
         _machine = new PythonMachine(image, limits.ForMachine()) { Backstop = new ThreadBackstop() };
         _limits = limits;
         _host = host;
-        Engine = host.Engine ?? new JitEngine(static compile => Task.Run(compile));
+        // It compiles on the thread pool, so that no call waits for it.
+        _engine = host.Engine ?? new JitEngine(static compile => Task.Run(compile));
         _calls = new PythonCalls(_machine, limits, host.Json, functions);
         _driver = new LoopDriver<Exception>(this);
         _machine.Values.SetVariable("__name__", name);
@@ -59,12 +61,6 @@ public sealed partial class PythonProgram
     {
         set => _machine.Backstop = value;
     }
-
-    /// <summary>
-    /// Compiles on the thread pool, so that no call waits for it. The benchmarks replace it, to measure the interpreter
-    /// alone.
-    /// </summary>
-    internal IEngine Engine { get; set; }
 
     /// <summary>Runs the top-level code, once, before any call.</summary>
     internal async ValueTask RunTopLevelCode(bool blocks, CancellationToken cancellationToken)
@@ -289,7 +285,7 @@ public sealed partial class PythonProgram
                 return failure is null ? state : throw failure;
             if (_machine.PendingRequest is not { } request)
             {
-                RunResult result = Engine.Run(_machine, Math.Min(_machine.Limits.SliceFuel, fuel), _effects);
+                RunResult result = _engine.Run(_machine, Math.Min(_machine.Limits.SliceFuel, fuel), _effects);
                 if (_effects.Count > 0)
                     Perform();
                 if (!result.Ended)

@@ -71,19 +71,7 @@ internal readonly record struct SourcePoint(
     public string File => Module.File;
 
     /// <summary>The source of its line.</summary>
-    public string Text
-    {
-        get
-        {
-            int number = Module.FirstLine;
-            foreach (ReadOnlySpan<char> line in Module.Source.AsSpan().EnumerateLines())
-            {
-                if (number++ == Line)
-                    return line.TrimEnd().ToString();
-            }
-            return "";
-        }
-    }
+    public string Text => Module.LineOf(Line).TrimEnd();
 
     /// <summary>
     /// The module's source, in the version that this frame runs. Old code has only its own lines, at their original

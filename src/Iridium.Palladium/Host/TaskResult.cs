@@ -34,11 +34,7 @@ internal static class TaskResult
         return null;
     }
 
-    private static async Task<object?> OfValueTask(object task)
-    {
-        await ((ValueTask)task).ConfigureAwait(false);
-        return null;
-    }
+    private static Task<object?> OfValueTask(object task) => OfTask(((ValueTask)task).AsTask());
 
     private static async Task<object?> OfTaskOf<T>(object task) => await ((Task<T>)task).ConfigureAwait(false);
 

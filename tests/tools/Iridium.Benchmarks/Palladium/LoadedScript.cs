@@ -18,9 +18,8 @@ internal sealed class LoadedScript
             .Compile(source, "workload.py")
             .Start(
                 new Limits { Fuel = long.MaxValue, Time = TimeSpan.FromHours(1) },
-                new PythonHost { Output = text => _output.Append(text) }
+                new PythonHost { Output = text => _output.Append(text), Engine = engine }
             );
-        _program.Engine = engine;
     }
 
     public Timed Call(string function, params object?[] arguments)
