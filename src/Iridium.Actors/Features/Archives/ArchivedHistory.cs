@@ -77,7 +77,7 @@ internal sealed class ArchivedHistory(Stream archive, CancellationToken cancella
 
     private void Unpack(ArchivedRun run, ProgramId id, ArchiveRules rules)
     {
-        PackedInstance packed = PackedInstance.Parser.ParseFrom(run.PackedInstance);
+        PackedInstance packed = run.ReadPacked()!;
         if (
             rules.FindTemplate(id.Deployment, run.PackedVersion) is not { } template
             || !packed.HasRunOn(new BlobHash(template))

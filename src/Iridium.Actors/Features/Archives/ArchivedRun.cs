@@ -1,44 +1,56 @@
 using Google.Protobuf;
 using Iridium.Actors.Engine.Store;
+using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Events;
+using Iridium.Actors.Features.Runs;
 using Iridium.Runtime.Runs;
 
 namespace Iridium.Actors.Features.Archives;
 
-/// <summary>Converts between a run and its record.</summary>
+/// <summary>Converts between a run and its record, which lacks the numbers that tie it to a store.</summary>
 internal sealed partial class ArchivedRun
 {
     /// <summary>Runs are listed by the page, so an untrusted archive must not make them large.</summary>
     private const int MaxBytes = 256 << 10;
 
-    public static ArchivedRun Of(PortableRun portable)
+    /// <summary>Reads a row of <c>iridium_run</c>, with the hashes of its event.</summary>
+    public static ArchivedRun Read(SqlRow row)
     {
-        ProgramRun run = portable.Run;
+        ProgramRun run = RunTable.Read(row);
+        // An archive does not have the redelivery of a timer or a send, so that needs a repair again.
+        if (run.Status == RunStatus.Queued)
+            run = run with
+            {
+                Status = RunStatus.Failed,
+                EndedAt = run.StartedAt,
+                Outcome = "It was exported before its redelivery.",
+            };
+        PackedInstance? packed = Events.PackedInstance.FromStored(row.BytesOrNull("packed_instance"));
         var record = new ArchivedRun
         {
-            IdHash = portable.Event.IdHash,
-            SourceHash = portable.Event.SourceHash,
-            ContentHash = portable.Event.ContentHash,
-            Program = portable.Program.Name,
-            Handler = portable.Handler ?? "",
+            IdHash = row.Long("id_hash"),
+            SourceHash = row.Long("source_hash"),
+            ContentHash = row.Long("content_hash"),
+            Program = row.Text("program"),
+            Handler = row.TextOrNull("handler") ?? "",
             Target = run.Target ?? "",
-            Call = run.Call?.ToByteString() ?? ByteString.Empty,
-            Retry = portable.Retry,
-            HasInstance = portable.HasInstance,
+            Call = row.BytesOrNull("call")?.ToByteString() ?? ByteString.Empty,
+            Retry = row.Long("retry"),
+            HasInstance = row.LongOrNull("instance") is not null,
             Key = run.Key,
             Status = run.Status.ToString(),
             HoldsEvents = run.HoldsEvents,
             StartedAt = ArchiveFormat.TimeOf(run.StartedAt),
             OutputStart = run.OutputStart,
             Cause = run.Cause.ToByteString(),
-            PackedInstance = portable.Packed?.ToByteString() ?? ByteString.Empty,
-            PackedVersion = (int)(portable.PackedVersion ?? 0),
+            PackedInstance = packed?.ToByteString() ?? ByteString.Empty,
+            PackedVersion = (int)(row.LongOrNull("packed_version") ?? 0),
             Outcome = ColumnCodec.Encode(run.Outcome).ToByteString(),
             Traceback = ColumnCodec.Encode(run.Traceback).ToByteString(),
         };
         if (run.EndedAt is { } endedAt)
             record.EndedAt = ArchiveFormat.TimeOf(endedAt);
-        if (portable.ExpiresAt is { } expiresAt)
+        if (row.TimeOrNull("expires_at") is { } expiresAt)
             record.ExpiresAt = ArchiveFormat.TimeOf(expiresAt);
         if (run.DueAt is { } dueAt)
             record.DueAt = ArchiveFormat.TimeOf(dueAt);
@@ -74,35 +86,31 @@ internal sealed partial class ArchivedRun
         ArchiveRules.RequireTime(DueAt);
         ArchiveRules.RequireName("a run", () =>
         {
-            PortableRun portable = ToRun(ProgramId.DefaultTenant);
-            foreach (string name in new[] { Handler, portable.Run.Subject }.OfType<string>().Where(name => name != ""))
+            ParseName(Program);
+            foreach (string name in new[] { Handler, ToRun().Subject }.OfType<string>().Where(name => name != ""))
                 Names.ValidateNonEmpty(name, "", "function's or subject's name");
         });
+        // One that cannot be decoded must fail here, and not in the import's transaction.
+        ReadPacked();
     }
 
-    public PortableRun ToRun(string tenant) =>
-        new(
-            new EventIdentity(IdHash, SourceHash, ContentHash),
-            ProgramId.Parse(tenant, Program),
-            Handler is "" ? null : Handler,
-            Retry,
-            HasInstance,
-            new ProgramRun(Key, RunCause.Parser.ParseFrom(Cause), ArchiveFormat.ToTime(StartedAt), OutputStart)
-            {
-                Status = Enum.Parse<RunStatus>(Status),
-                HoldsEvents = HoldsEvents,
-                EndedAt = HasEndedAt ? ArchiveFormat.ToTime(EndedAt) : null,
-                DueAt = HasDueAt ? ArchiveFormat.ToTime(DueAt) : null,
-                Target = Target is "" ? null : ProgramId.Parse(tenant, Target).Name,
-                Call = Call.IsEmpty ? null : Call.ToByteArray(),
-                OutputEnd = HasOutputEnd ? OutputEnd : null,
-                Outcome = ColumnCodec.DecodeText(Outcome.ToByteArray()),
-                Traceback = ColumnCodec.DecodeText(Traceback.ToByteArray()),
-            }
-        )
+    /// <summary>Parses a program's name. Its tenant does not matter.</summary>
+    public static ProgramId ParseName(string name) => ProgramId.Parse(ProgramId.DefaultTenant, name);
+
+    public PackedInstance? ReadPacked() =>
+        PackedInstance.IsEmpty ? null : Events.PackedInstance.Parser.ParseFrom(PackedInstance);
+
+    public ProgramRun ToRun() =>
+        new(Key, RunCause.Parser.ParseFrom(Cause), ArchiveFormat.ToTime(StartedAt), OutputStart)
         {
-            Packed = PackedInstance.IsEmpty ? null : Events.PackedInstance.Parser.ParseFrom(PackedInstance),
-            PackedVersion = PackedInstance.IsEmpty ? null : PackedVersion,
-            ExpiresAt = HasExpiresAt && IdHash == 0 ? ArchiveFormat.ToTime(ExpiresAt) : null,
+            Status = Enum.Parse<RunStatus>(Status),
+            HoldsEvents = HoldsEvents,
+            EndedAt = HasEndedAt ? ArchiveFormat.ToTime(EndedAt) : null,
+            DueAt = HasDueAt ? ArchiveFormat.ToTime(DueAt) : null,
+            Target = Target is "" ? null : ParseName(Target).Name,
+            Call = Call.IsEmpty ? null : Call.ToByteArray(),
+            OutputEnd = HasOutputEnd ? OutputEnd : null,
+            Outcome = ColumnCodec.DecodeText(Outcome.ToByteArray()),
+            Traceback = ColumnCodec.DecodeText(Traceback.ToByteArray()),
         };
 }

@@ -1,55 +1,97 @@
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Store.Sql;
 using Iridium.Actors.Features.Events;
-using Iridium.Actors.Features.Runs;
-using Iridium.Runtime.Runs;
 
 namespace Iridium.Actors.Features.Archives;
 
-/// <param name="Data">Null if only its id is kept.</param>
-internal sealed record ExportedEvent(
-    long Number,
-    EventIdentity Identity,
-    string? Webhook,
-    DateTimeOffset PublishedAt,
-    byte[]? Data
-);
-
-/// <summary>A run, without the numbers that tie it to a store.</summary>
-/// <param name="HasInstance">Whether the end or the deletion of its program can still change it.</param>
-internal sealed record PortableRun(
-    EventIdentity Event,
-    ProgramId Program,
-    string? Handler,
-    long Retry,
-    bool HasInstance,
-    ProgramRun Run
-)
-{
-    public PackedInstance? Packed { get; init; }
-
-    public long? PackedVersion { get; init; }
-
-    public DateTimeOffset? ExpiresAt { get; init; }
-
-    public bool HasEvent => Event != new EventIdentity(0, 0, 0);
-}
-
-/// <param name="Closing">The program of its name, if that has a stored <see cref="Closure"/>.</param>
-internal sealed record ExportedRun(long Number, long? Closing, PortableRun Run);
-
-/// <summary>Reads a tenant's log for an archive, without the sample of its asks.</summary>
+/// <summary>Reads a tenant's events, their runs and its inbox as records, without the sample of its asks.</summary>
 /// <param name="program">The only program whose runs are read; null for all.</param>
-internal sealed class EventExport(SqlDatabase database, string tenant, string? program)
+internal sealed class EventExport(
+    SqlDatabase database,
+    string tenant,
+    string? program,
+    CancellationToken cancellationToken
+)
 {
     /// <summary>With <see cref="InboxTable.MaxSmallBytes"/>, a page of the inbox has about three megabytes.</summary>
     private const int Page = 200;
+
+    /// <param name="Closing">The program of a run's name, if that has a stored <see cref="Closure"/>.</param>
+    private sealed record Row(long Number, ArchiveRecord Record, long? Closing = null);
+
+    /// <summary>When the export began, unless it is a move. No copy would end a call that begins later.</summary>
+    public DateTimeOffset? Began { get; init; }
 
     private SqlText Owner => TenantTable.IdOf(tenant);
 
     private SqlText IsOlder => SqlText.If(Began is not null, $"AND r.started_at <= {Began}");
 
-    public Task<IReadOnlyList<ExportedEvent>> ListEventsAsync(ExportedEvent? after)
+    public IAsyncEnumerable<ArchiveRecord> ReadEventsAsync() =>
+        ReadAllAsync<Row>(ListEventsAsync).Select(row => row.Record);
+
+    /// <summary>Reads the runs of events, and other open ones. Rows of the inbox stand for queued runs.</summary>
+    public IAsyncEnumerable<ArchiveRecord> ReadRunsAsync() =>
+        ReadAllAsync<Row>(ListSettledRunsAsync).Select(row => row.Record);
+
+    /// <summary>Reads the events of the inbox, those of each instance in their order.</summary>
+    public async IAsyncEnumerable<ArchiveRecord> ReadDeliveriesAsync()
+    {
+        var log = new EventQueries(database);
+        await foreach (InboxRow row in ReadAllAsync<InboxRow>(ListWaitingAsync).ConfigureAwait(false))
+        {
+            // Only an event that no longer waits can have been removed.
+            if ((row.Payload ?? await log.ReadAsync(tenant, row.Event).ConfigureAwait(false)) is not { } data)
+                continue;
+            var delivery = new ArchivedDelivery
+            {
+                Target = row.Target.Name,
+                Function = row.Function,
+                IsSerial = row.IsSerial,
+                Key = row.Route.Key,
+                Routing = row.Routing,
+                Event = data.ToByteString(),
+                PublishedAt = ArchiveFormat.TimeOf(row.PublishedAt),
+            };
+            if (row.PinnedVersion is { } version)
+                delivery.PinnedVersion = version;
+            yield return new() { Delivery = delivery };
+        }
+    }
+
+    /// <summary>Returns a value that changes whenever an event enters or leaves the inbox.</summary>
+    public Task<(long Rows, long? Latest)> SummarizeWaitingAsync() =>
+        database.FindAsync(
+            tenant,
+            $"""
+            SELECT COUNT(*) AS total, MAX(number) AS latest FROM iridium_inbox WHERE tenant = {Owner} AND kind = 'event'
+            """,
+            row => (row.Long("total"), row.LongOrNull("latest"))
+        );
+
+    /// <summary>Returns the record of an event, or of its id if only that is kept.</summary>
+    private static ArchiveRecord RecordOfEvent(SqlRow row)
+    {
+        long at = ArchiveFormat.TimeOf(row.Time("published_at"));
+        if (row.BytesOrNull("data") is { } data)
+        {
+            var logged = new ArchivedLoggedEvent { Event = data.ToByteString(), PublishedAt = at };
+            return new() { LoggedEvent = logged };
+        }
+        var id = new ArchivedEventId
+        {
+            IdHash = row.Long("id_hash"),
+            SourceHash = row.Long("source_hash"),
+            ContentHash = row.Long("content_hash"),
+            Webhook = row.TextOrNull("webhook") ?? "",
+            PublishedAt = at,
+        };
+        return new() { EventId = id };
+    }
+
+    private IAsyncEnumerable<T> ReadAllAsync<T>(Func<T?, Task<IReadOnlyList<T>>> readAfter)
+        where T : class => Paging.ReadAllAsync(pageSize: 1, readAfter, cancellationToken);
+
+    private Task<IReadOnlyList<Row>> ListEventsAsync(Row? after)
     {
         SqlText next = $"""
             FROM iridium_event e WHERE tenant = {Owner} AND number > {after?.Number ?? 0} AND NOT {EventLog.IsAsk}
@@ -58,47 +100,23 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? p
         return database.QueryAsync(
             tenant,
             $"SELECT * FROM iridium_event e WHERE {Db.Page("iridium_event", "e", next)} ORDER BY number",
-            row => new ExportedEvent(
-                row.Long("number"),
-                row.As<EventIdentity>(),
-                row.TextOrNull("webhook"),
-                row.Time("published_at"),
-                row.BytesOrNull("data")
-            )
+            row => new Row(row.Long("number"), RecordOfEvent(row))
         );
     }
 
-    /// <returns>Null if the event has been removed meanwhile.</returns>
-    public Task<byte[]?> FindDataAsync(long number) => new EventQueries(database).ReadAsync(tenant, number);
-
-    /// <summary>An archive does not have the redelivery of a timer or a send, so that needs a repair again.</summary>
-    private static ProgramRun FailIfQueued(ProgramRun run) =>
-        run.Status == RunStatus.Queued
-            ? run with
-            {
-                Status = RunStatus.Failed,
-                EndedAt = run.StartedAt,
-                Outcome = "It was exported before its redelivery.",
-            }
-            : run;
-
-    /// <summary>When the export began, unless it is a move. No copy would end a call that begins later.</summary>
-    public DateTimeOffset? Began { get; init; }
-
-    /// <summary>Reads the runs of events, and other open ones. Rows of the inbox stand for queued runs.</summary>
     /// <remarks>An archive has no closures, so nothing would finish a run that one has yet to reach.</remarks>
-    public async Task<IReadOnlyList<ExportedRun>> ListRunsAsync(ExportedRun? after)
+    private async Task<IReadOnlyList<Row>> ListSettledRunsAsync(Row? after)
     {
         while (true)
         {
-            IReadOnlyList<ExportedRun> page = await ReadRunsAsync(after).ConfigureAwait(false);
+            IReadOnlyList<Row> page = await ListRunsAsync(after).ConfigureAwait(false);
             if (page.FirstOrDefault(run => run.Closing is not null) is not { } unfinished)
                 return page;
             await new Deletions(database).FinishClosuresAsync(tenant, unfinished.Closing).ConfigureAwait(false);
         }
     }
 
-    private Task<IReadOnlyList<ExportedRun>> ReadRunsAsync(ExportedRun? after)
+    private Task<IReadOnlyList<Row>> ListRunsAsync(Row? after)
     {
         SqlText runs = $"FROM iridium_run r LEFT JOIN iridium_event e ON e.tenant = r.tenant AND e.number = r.event";
         SqlText next = $"""
@@ -119,31 +137,11 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? p
                 ({Closure.Stored($"tenant = r.tenant AND name = r.program")}) AS closing
             {runs} WHERE {Db.Page("iridium_run", "r", next, Page)} ORDER BY r.number
             """,
-            row => new ExportedRun(
-                row.Long("number"),
-                row.LongOrNull("closing"),
-                new PortableRun(
-                    row.As<EventIdentity>(),
-                    new ProgramId(tenant, row.Text("program")),
-                    row.TextOrNull("handler"),
-                    row.Long("retry"),
-                    row.LongOrNull("instance") is not null,
-                    FailIfQueued(RunTable.Read(row)) with
-                    {
-                        Call = row.BytesOrNull("call"),
-                    }
-                )
-                {
-                    Packed = PackedInstance.FromStored(row.BytesOrNull("packed_instance")),
-                    PackedVersion = row.LongOrNull("packed_version"),
-                    ExpiresAt = row.TimeOrNull("expires_at"),
-                }
-            )
+            row => new Row(row.Long("number"), new() { Run = ArchivedRun.Read(row) }, row.LongOrNull("closing"))
         );
     }
 
-    /// <summary>Reads the events of the inbox, those of each instance in their order.</summary>
-    public Task<IReadOnlyList<InboxRow>> ListWaitingAsync(InboxRow? after) =>
+    private Task<IReadOnlyList<InboxRow>> ListWaitingAsync(InboxRow? after) =>
         database.QueryAsync(
             tenant,
             $"""
@@ -155,15 +153,5 @@ internal sealed class EventExport(SqlDatabase database, string tenant, string? p
             ORDER BY target, kind, position, number LIMIT {Page}
             """,
             row => InboxTable.Read(row, new ProgramId(tenant, row.Text("target")))
-        );
-
-    /// <summary>Returns a value that changes whenever an event enters or leaves the inbox.</summary>
-    public Task<(long Rows, long? Latest)> SummarizeWaitingAsync() =>
-        database.FindAsync(
-            tenant,
-            $"""
-            SELECT COUNT(*) AS total, MAX(number) AS latest FROM iridium_inbox WHERE tenant = {Owner} AND kind = 'event'
-            """,
-            row => (row.Long("total"), row.LongOrNull("latest"))
         );
 }

@@ -4,6 +4,7 @@ using Iridium.Actors.Features.Events;
 using Iridium.Actors.Features.Failures;
 using Iridium.Actors.Features.Runs;
 using Iridium.Runtime.Runs;
+using static Iridium.Actors.Features.Archives.ArchiveFormat;
 
 namespace Iridium.Actors.Features.Archives;
 
@@ -39,14 +40,17 @@ internal sealed class EventImport(SqlDatabase database, long tenant)
     /// An event that was handled during the export is queued too. Its instance recognizes that copy, or else was
     /// exported earlier and needs it. But a packed instance is never activated, and a failure awaits its repair.
     /// </remarks>
-    public void AddRun(SqlTransaction transaction, PortableRun portable)
+    public void AddRun(SqlTransaction transaction, ArchivedRun record)
     {
-        (EventIdentity identity, ProgramId program, string? handler, long retry, bool hasInstance, ProgramRun run) =
-            portable;
+        ProgramRun run = record.ToRun();
+        ProgramId program = ArchivedRun.ParseName(record.Program);
+        PackedInstance? packed = record.ReadPacked();
+        var identity = new EventIdentity(record.IdHash, record.SourceHash, record.ContentHash);
+        (long retry, bool hasInstance) = (record.Retry, record.HasInstance);
         SqlText ofProgram = $"FROM iridium_program p WHERE p.tenant = {tenant} AND p.name = {program.Name}";
         SqlText hasProgram = $"EXISTS (SELECT 1 {ofProgram})";
         SqlText isRun = $"tenant = {tenant} AND program = {program.Name} AND key = {run.Key} AND retry = {retry}";
-        if (portable.Packed is not null || run.Status == RunStatus.Failed)
+        if (packed is not null || run.Status == RunStatus.Failed)
         {
             SqlText queued = $"""
                 FROM iridium_run WHERE {isRun} AND {Db.Unindexed("status")} = 'queued'
@@ -56,12 +60,17 @@ internal sealed class EventImport(SqlDatabase database, long tenant)
             transaction.Add($"DELETE {queued}");
         }
         // Caches know a history by its instance, so an archive must not choose that of another program.
-        portable.Packed?.Instance = database.Environment.NewAscendingId();
-        bool mayBeLeft = hasInstance && run.Status == RunStatus.Failed && (handler is not null || run.Call is not null);
+        packed?.Instance = database.Environment.NewAscendingId();
+        bool mayBeLeft =
+            hasInstance && run.Status == RunStatus.Failed && record is not { Handler: "", Call.IsEmpty: true };
         long? name = mayBeLeft ? RunTable.OwnerOf(program.Name) : null;
         SqlText instance = $"COALESCE((SELECT p.instance {ofProgram} AND {hasInstance}), {name})";
+        bool hasEvent = identity != new EventIdentity(0, 0, 0);
+        string? handler = hasEvent && record.Handler is not "" ? record.Handler : null;
+        DateTimeOffset? expiry = record is { HasExpiresAt: true, IdHash: 0 } ? ToTime(record.ExpiresAt) : null;
+        long? version = packed is null ? null : record.PackedVersion;
         SqlText owner = SqlText.If(
-            portable.HasEvent,
+            hasEvent,
             $"iridium_event WHERE {Is(identity)} AND content_hash = {identity.ContentHash} AND data IS NOT NULL",
             $"(SELECT {tenant} AS tenant, CAST(NULL AS BIGINT) AS number) o WHERE {instance} IS NOT NULL"
         );
@@ -71,12 +80,10 @@ internal sealed class EventImport(SqlDatabase database, long tenant)
                 expires_at, started_at, ended_at, output_start, output_end, cause, outcome, traceback,
                 subject, due_at, target, call, holds_events, packed_version, packed_instance)
             SELECT tenant, {program.Deployment}, {program.Name}, {run.Key}, {retry}, {run.Status}, {instance}, number,
-                {(
-                portable.HasEvent ? handler : null
-            )}, {portable.ExpiresAt}, {run.StartedAt}, {run.EndedAt}, {run.OutputStart}, {run.OutputEnd},
+                {handler}, {expiry}, {run.StartedAt}, {run.EndedAt}, {run.OutputStart}, {run.OutputEnd},
                 {run.Cause.ToByteArray()}, {run.Outcome:encoded}, {run.Traceback:encoded},
                 {run.Subject}, {run.DueAt}, {run.Target}, {run.Call}, {run.HoldsEvents},
-                {portable.PackedVersion}, CASE WHEN NOT {hasProgram} THEN {portable.Packed?.ToStored()} END
+                {version}, CASE WHEN NOT {hasProgram} THEN {packed?.ToStored()} END
             FROM {owner}
             ON CONFLICT (tenant, program, key, retry) DO UPDATE
             SET status = excluded.status, instance = excluded.instance, cause = excluded.cause

@@ -132,7 +132,7 @@ internal sealed class Exporter(
             return;
         // A packed instance has no rows, and its run has its history.
         await WriteVersionsAsync(program.Origin.Deployment).ConfigureAwait(false);
-        var runs = new LogRecords(new EventExport(store.Database, tenant, name), cancellationToken);
+        var runs = new EventExport(store.Database, tenant, name, cancellationToken);
         await WriteLogAsync(runs.ReadRunsAsync()).ConfigureAwait(false);
     }
 
@@ -142,8 +142,8 @@ internal sealed class Exporter(
     /// </remarks>
     private async Task WriteTenantAsync(DateTimeOffset now, long total)
     {
-        var events = new EventExport(store.Database, tenant, program: null) { Began = options.Move ? null : now };
-        var log = new LogRecords(events, cancellationToken);
+        DateTimeOffset? began = options.Move ? null : now;
+        var log = new EventExport(store.Database, tenant, program: null, cancellationToken) { Began = began };
         await WriteDeploymentsAsync().ConfigureAwait(false);
         await WriteLogAsync(log.ReadEventsAsync()).ConfigureAwait(false);
         if (!options.Move)
@@ -156,13 +156,13 @@ internal sealed class Exporter(
         }
         if (_mayRepeatRequests)
             await WriteDeletionsAsync().ConfigureAwait(false);
-        var waiting = await events.SummarizeWaitingAsync().ConfigureAwait(false);
+        var waiting = await log.SummarizeWaitingAsync().ConfigureAwait(false);
         await WriteLogAsync(log.ReadRunsAsync()).ConfigureAwait(false);
         if (!options.Move)
             return;
         await WriteLogAsync(log.ReadDeliveriesAsync()).ConfigureAwait(false);
         // After a deploy, an event can be routed to an instance that the pages have already passed.
-        if (waiting != await events.SummarizeWaitingAsync().ConfigureAwait(false))
+        if (waiting != await log.SummarizeWaitingAsync().ConfigureAwait(false))
             throw new ProgramRejectedException("Events were routed again or discarded during the move. Export again.");
         if (_move is null || _move != await store.Pauses.FindMoveAsync(tenant).ConfigureAwait(false))
             throw new ProgramRejectedException(

@@ -224,7 +224,7 @@ internal sealed class Importer(
                 AddEvent(record.LoggedEvent.Event.ToArrayWithoutCopy(), record.LoggedEvent.PublishedAt);
                 break;
             case ArchiveRecord.KindOneofCase.Run:
-                _batch.AddRow(record.CalculateSize(), write => _session.Events.AddRun(write, record.Run.ToRun(tenant)));
+                _batch.AddRow(record.CalculateSize(), write => _session.Events.AddRun(write, record.Run));
                 break;
             case ArchiveRecord.KindOneofCase.EventId:
                 AddEventId(record.EventId);

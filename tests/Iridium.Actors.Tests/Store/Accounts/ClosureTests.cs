@@ -184,7 +184,9 @@ public sealed class ClosureTests : StoreTest
         Database.Execute("UPDATE iridium_run SET event = NULL, cause = @bytes", []);
         await Store.Writer.CommitAsync(Checkpoint(program, Ended));
 
-        Assert.Empty(await new EventExport(Store.Database, Tenant, program: null).ListRunsAsync(after: null));
+        Assert.Empty(
+            await new EventExport(Store.Database, Tenant, program: null, default).ReadRunsAsync().ToListAsync()
+        );
     }
 
     [Fact]

@@ -269,7 +269,7 @@ public sealed class LargeRowTests : StoreTest
     public async Task A_list_is_complete_although_its_pages_are_short(string kind)
     {
         await FillAsync(kind);
-        var log = new LogRecords(new EventExport(Store.Database, Tenant, program: null), default);
+        var log = new EventExport(Store.Database, Tenant, program: null, default);
 
         IAsyncEnumerable<object> rows = kind switch
         {

@@ -4,7 +4,6 @@ using Iridium.Actors.Features.Events;
 using Iridium.Actors.Features.RateLimits;
 using Iridium.Actors.Features.Secrets;
 using Iridium.Actors.Features.Tokens;
-using Iridium.Runtime.Runs;
 
 namespace Iridium.Actors.Tests.Store;
 
@@ -121,8 +120,15 @@ public sealed class LargeTenantTests : StoreTest
             batch.AddProgram(new StagedProgram(program, 0, 0), 0);
             for (int number = 1; number <= Count; number++)
             {
-                var run = new ProgramRun(-number, new RunCause(), Now, 0) { Status = RunStatus.Failed, EndedAt = Now };
-                var failed = new PortableRun(new(0, 0, 0), program.Id, null, 0, HasInstance: true, run);
+                var failed = new ArchivedRun
+                {
+                    Program = program.Id.Name,
+                    Key = -number,
+                    Status = nameof(RunStatus.Failed),
+                    HasInstance = true,
+                    StartedAt = ArchiveFormat.TimeOf(Now),
+                    EndedAt = ArchiveFormat.TimeOf(Now),
+                };
                 batch.AddRow(0, write => import.Events.AddRun(write, failed));
                 (_, _, BlobHash template, BlobHash image, _, _) = program.Origin;
                 batch.AddVersion(new(Tenant, $"d{number}", 1, template, image, Now) { State = DeploymentState.Paused });
