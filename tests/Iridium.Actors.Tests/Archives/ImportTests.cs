@@ -113,6 +113,14 @@ public sealed class ImportTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_age_limit_finds_every_imported_program_that_has_a_snapshot_or_output()
+    {
+        await _node.Client.ImportAsync(await ArchiveFiles.ForgeAsync(await ManyAsync(Many)));
+
+        Assert.Equal(Many, _store.Count("iridium_program WHERE oldest_at = created_at"));
+    }
+
+    [Fact]
     public async Task A_forged_archive_is_rejected_with_its_reason_and_leaves_nothing()
     {
         foreach ((string reason, Action<List<ArchiveRecord>> forge) in Forgeries)

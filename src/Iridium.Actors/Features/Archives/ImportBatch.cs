@@ -18,18 +18,6 @@ internal sealed class ImportBatch
     private long _rows;
     private long _bytes;
 
-    /// <summary>What one batch adds to a program.</summary>
-    public sealed class Part(StagedProgram program, bool isFirst)
-    {
-        public StagedProgram Program => program;
-
-        /// <summary>Whether this batch inserts the catalog row.</summary>
-        public bool IsFirst => isFirst;
-
-        /// <summary>Whether it has a snapshot or output, which the age limit can remove.</summary>
-        public bool CanExpire { get; set; }
-    }
-
     public bool IsFull => _rows >= MaxRows || _bytes >= MaxBytes;
 
     /// <summary>About how much it adds to the store, including keys and index entries.</summary>
@@ -44,7 +32,10 @@ internal sealed class ImportBatch
     /// <summary>The origins whose blobs the histories need.</summary>
     public HashSet<OriginKey> Origins { get; } = [];
 
-    public List<Part> Parts { get; } = [];
+    public List<StagedProgram> Programs { get; } = [];
+
+    /// <summary>The instances that get a snapshot or output, which the age limit can remove.</summary>
+    public HashSet<long> Expiring { get; } = [];
 
     public List<Deletion> Deletions { get; } = [];
 
@@ -80,16 +71,7 @@ internal sealed class ImportBatch
     {
         Count(bytes);
         Origins.Add(OriginKey.Of(program.Record));
-        Parts.Add(new Part(program, isFirst: true));
-    }
-
-    /// <summary>Adds a row of the latest program.</summary>
-    public void AddData(StagedProgram program, int bytes, Action<SqlTransaction> insert, bool canExpire = false)
-    {
-        AddRow(bytes, insert);
-        if (Parts.Count == 0)
-            Parts.Add(new Part(program, isFirst: false));
-        Parts[^1].CanExpire |= canExpire;
+        Programs.Add(program);
     }
 
     private void Count(int bytes)

@@ -188,22 +188,27 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             await DeploymentTable.LimitHandlersAsync(transaction, TenantId);
         var origins = batch.Origins.ToDictionary(key => key, key => OriginTable.AddAndHold(transaction, key));
         await transaction.FlushAsync();
-        List<SqlStatement> rows = batch.Parts.ConvertAll(part =>
-            part.IsFirst
-                ? Insert(transaction, part, origins[OriginKey.Of(part.Program.Record)].Rows[0])
-                : Extend(transaction, part)
+        List<SqlStatement> rows = batch.Programs.ConvertAll(program =>
+            Insert(transaction, program, origins[OriginKey.Of(program.Record)].Rows[0])
         );
         await transaction.FlushAsync();
         if (rows.FindIndex(row => row.Changes == 0) is >= 0 and var repeated)
-            throw Invalid($"'{batch.Parts[repeated].Program.Record.Id}' has the name or the id of an earlier program");
+            throw Invalid($"'{batch.Programs[repeated].Record.Id}' has the name or the id of an earlier program");
         foreach (Action<SqlTransaction> insert in batch.Inserts)
             insert(transaction);
+        // Nothing is older than the program. The sweep finds the exact time when this one has passed.
+        transaction.Add(
+            $"""
+            UPDATE iridium_program SET oldest_at = COALESCE(oldest_at, created_at)
+            WHERE instance IN {batch.Expiring.ToArray()}
+            """
+        );
         // These stay if the import fails. Until they expire, they can only fail a request that is older.
         if (batch.Deletions.Count > 0)
             await DeletionLog.ImportAsync(transaction, tenant, batch.Deletions);
         foreach ((BlobHash hash, ReadOnlyMemory<byte> data) in batch.Blobs)
             BlobTable.BeginPut(transaction, hash, data, ImportTable.OwnerOf(tenant, _id));
-        TenantTable.AddUsage(transaction, $"id = {TenantId}", programs: batch.Parts.Count(part => part.IsFirst));
+        TenantTable.AddUsage(transaction, $"id = {TenantId}", programs: batch.Programs.Count);
         return true;
     }
 
@@ -222,18 +227,17 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     private static InvalidArchiveException Invalid(string problem) =>
         new($"{problem}. {Unchanged} Export the tenant again.");
 
-    private SqlStatement Insert(SqlTransaction transaction, ImportBatch.Part part, long origin)
+    private SqlStatement Insert(SqlTransaction transaction, StagedProgram staged, long origin)
     {
-        ProgramRecord program = part.Program.Record;
+        ProgramRecord program = staged.Record;
         (string, SqlValue)[] columns =
         [
             .. CatalogTable.ColumnsOfNew(program, program.State),
             ("tenant", TenantId),
             ("origin", origin),
             ("sender", program.Sender),
-            ("proven_sequence", part.Program.LastSequence),
-            ("output_end", part.Program.OutputEnd),
-            ("oldest_at", OldestOf(part)),
+            ("proven_sequence", staged.LastSequence),
+            ("output_end", staged.OutputEnd),
         ];
         SqlStatement insert = transaction.Add(
             $"""
@@ -244,18 +248,6 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         LabelTable.Replace(transaction, program.Instance, "", program.State.Labels);
         return insert;
     }
-
-    private static SqlStatement Extend(SqlTransaction transaction, ImportBatch.Part part) =>
-        transaction.Add(
-            $"""
-            UPDATE iridium_program SET oldest_at = COALESCE(oldest_at, {OldestOf(part)})
-            WHERE instance = {part.Program.Record.Instance}
-            """
-        );
-
-    /// <summary>Nothing is older than the program. The sweep finds the exact time when this one has passed.</summary>
-    private static DateTimeOffset? OldestOf(ImportBatch.Part part) =>
-        part.CanExpire ? part.Program.Record.Origin.CreatedAt : null;
 
     /// <summary>Only a count can tell how much of what has been staged is history.</summary>
     private async Task RequireRoomAsync()

@@ -344,13 +344,15 @@ internal sealed class Importer(
         (long instance, long bytesBefore) = (_program!.Record.Instance, _historyBytes);
         var row = PackedEntry.Pack(instance, ArchivedHistory.ItemOf(archived), compress: isSnapshot);
         row = row with { PinnedAfter = archived.HasPinnedAfter ? archived.PinnedAfter : null };
-        Action<SqlTransaction> insert = isSnapshot
-            ? write => HistoryTables.InsertSnapshot(write, instance, row, $"{bytesBefore}")
-            : write => HistoryTables.Insert(write, instance, row);
-        _batch.AddData(_program, row.Data.Length, insert, canExpire: isSnapshot);
-        if (isSnapshot)
-            _batch.Inserts.Add(write => HistoryRetention.MarkImported(write, instance));
         _historyBytes += row.Data.Length;
+        if (!isSnapshot)
+        {
+            _batch.AddRow(row.Data.Length, write => HistoryTables.Insert(write, instance, row));
+            return;
+        }
+        _batch.AddRow(row.Data.Length, write => HistoryTables.InsertSnapshot(write, instance, row, $"{bytesBefore}"));
+        _batch.Inserts.Add(write => HistoryRetention.MarkImported(write, instance));
+        _batch.Expiring.Add(instance);
     }
 
     private void AddOutput(ArchivedOutput output)
@@ -359,9 +361,9 @@ internal sealed class Importer(
         var chunk = new OutputChunk(output.Offset, ArchiveFormat.ToTime(output.At), text, output.IsError);
         long instance = _program!.Record.Instance;
         var row = OutputRow.Of(instance, chunk);
-        int bytes = row.Data.Length;
         SqlText sequence = $"{_program.LastSequence}";
-        _batch.AddData(_program, bytes, write => OutputTable.Insert(write, instance, row, sequence), canExpire: true);
+        _batch.AddRow(row.Data.Length, write => OutputTable.Insert(write, instance, row, sequence));
+        _batch.Expiring.Add(instance);
     }
 
     private void AddResult(ArchivedResult result)
@@ -369,7 +371,7 @@ internal sealed class Importer(
         (long instance, byte[] key) = (_program!.Record.Instance, result.Key.ToArrayWithoutCopy());
         var row = ResultRow.Of(instance, key, ArchiveFormat.ToTime(result.ExpiresAt), result.Data.Memory);
         SqlText insert = ResultTable.Insert(instance, row, $"{_program.LastSequence}");
-        _batch.AddData(_program, row.Data.Length + key.Length, write => write.Add(insert));
+        _batch.AddRow(row.Data.Length + key.Length, write => write.Add(insert));
     }
 
     private void AddEventId(ArchivedEventId id)
