@@ -83,9 +83,9 @@ internal sealed class BatchStarter(string tenant, ClientContext context, Cancell
         string? after = null;
         while (await selector.ReadAsync(after, PageSize, cancellationToken).ConfigureAwait(false) is { } page)
         {
-            after = page.Last;
-            count += page.Selected.Count;
-            first.AddRange(page.Selected.Take(wanted - first.Count));
+            after = page.After;
+            count += page.Programs.Count;
+            first.AddRange(page.Programs.Take(wanted - first.Count));
             if (first.Count == wanted && definition.TakesAllCandidates)
             {
                 count = await selector.CountCandidatesAsync(cancellationToken).ConfigureAwait(false);

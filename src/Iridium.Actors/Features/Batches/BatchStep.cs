@@ -46,7 +46,7 @@ internal sealed class BatchStep(JobRecord job, ClientContext context, NodeServic
         int undecided = selected.Count - decisions.Count(decision => decision.Status is not null);
         bool needsMore = untried < maxPrograms && undecided < JobQueue.MaxProgramsPerStep;
         Task<BatchSelection?> selection = needsMore
-            ? SelectAsync(selector, Math.Max(maxPrograms, MinPage))
+            ? selector.ReadAsync(job.After, Math.Max(maxPrograms, MinPage), CancellationToken.None)
             : Task.FromResult<BatchSelection?>(null);
         // What the step has done is recorded even if the selection fails.
         await ((Task)selection).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -59,18 +59,6 @@ internal sealed class BatchStep(JobRecord job, ClientContext context, NodeServic
         else if (outcomes == 0 && next is null)
             await Task.Delay(Backoff, context.Time).ConfigureAwait(false);
         return outcomes;
-    }
-
-    /// <returns>Null if the catalog has no more candidates.</returns>
-    private async Task<BatchSelection?> SelectAsync(BatchSelector selector, int size)
-    {
-        BatchSelector.Page? page = await selector
-            .ReadAsync(job.After, size, CancellationToken.None)
-            .ConfigureAwait(false);
-        if (page is null)
-            return null;
-        int others = page.Candidates.Count - page.Selected.Count;
-        return new BatchSelection([.. page.Selected.Select(program => program.Record)], page.Last, others);
     }
 
     /// <returns>The number of outcomes.</returns>

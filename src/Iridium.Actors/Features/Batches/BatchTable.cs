@@ -22,11 +22,6 @@ internal sealed record BatchDecision(SelectedProgram Program, JobOutcomeStatus? 
     public bool RequiresSameRow { get; init; }
 }
 
-/// <summary>The programs that a batch has found in one page of the catalog.</summary>
-/// <param name="After">The name up to which the catalog has been read.</param>
-/// <param name="Others">The programs of the page that it has not selected.</param>
-internal sealed record BatchSelection(IReadOnlyList<ProgramRecord> Programs, string After, int Others);
-
 /// <summary>The definitions of batches, and a row for each program that one has selected.</summary>
 /// <remarks>
 /// A program's row is written before the batch acts on it, and gets its outcome once. An action that changes only the
@@ -169,9 +164,8 @@ internal sealed class BatchTable(SqlDatabase database)
         List<JobRecord> found = await transaction.QueryAsync(
             $"""
             SELECT {JobTable.Columns} FROM iridium_job
-            WHERE {JobTable.IsOwnedBy(
-                job.Owner
-            )} AND {JobTable.IsBatch} AND {JobTable.IsKept} AND idempotency_key = {key}
+            WHERE {JobTable.IsOwnedBy(job.Owner)} AND {JobTable.IsBatch}
+                AND {JobTable.IsKept} AND idempotency_key = {key}
             """,
             JobTable.Read
         );
@@ -237,7 +231,7 @@ internal sealed class BatchTable(SqlDatabase database)
 
     private static void Select(SqlTransaction transaction, JobRecord job, BatchSelection next, DateTimeOffset now)
     {
-        long[] instances = [.. next.Programs.Select(program => program.Instance)];
+        long[] instances = [.. next.Programs.Select(program => program.Record.Instance)];
         transaction.Add(
             $"""
             INSERT INTO iridium_outcome (job, name, tenant, instance, status, selected_at)
