@@ -157,9 +157,8 @@ internal sealed class DeploymentStates(SqlDatabase database)
             return true;
         List<long> page = await transaction.QueryAsync<long>(
             $"""
-            SELECT p.instance FROM iridium_run r {RunTable.IndexOfStatuses(
-                pause.Deployment
-            )} CROSS JOIN iridium_program p
+            SELECT p.instance FROM iridium_run r {RunTable.IndexOfStatuses(pause.Deployment)}
+                CROSS JOIN iridium_program p
             WHERE r.tenant = {pause.Tenant} AND r.status = 'failed' AND r.status <> 'succeeded'
                 AND r.deployment = {pause.Deployment} AND p.instance = r.instance LIMIT {Page}
             """

@@ -67,10 +67,8 @@ internal sealed class PendingCallTable(SqlDatabase database)
         );
         transaction.Add(
             $"""
-            UPDATE iridium_pending SET is_settled = TRUE, purge_at = {PurgeTime(
-                commit.SettledAt,
-                options
-            )}, result = NULL,
+            UPDATE iridium_pending SET is_settled = TRUE, purge_at = {PurgeTime(commit.SettledAt, options)},
+                result = NULL,
                 status = CASE WHEN status <> 'pending' THEN status
                     WHEN expires_at <= {commit.SettledAt} THEN 'expired'
                     ELSE 'cancelled' END
@@ -113,11 +111,11 @@ internal sealed class PendingCallTable(SqlDatabase database)
             return owned.Count > 0 ? insert.Changes > 0 : throw NotOwned();
         });
 
-    /// <summary>Returns whether <see cref="MarkStartedAsync"/> has marked a call that is not settled yet.</summary>
-    public Task<bool> HasStartedAsync(string tenant, HostCallRow row) =>
+    /// <summary>Returns whether a row exists. The mark of a start does until its call is settled.</summary>
+    public Task<bool> ExistsAsync(string tenant, HostCallRow row) =>
         database.FindAsync<bool>(tenant, $"SELECT 1 FROM iridium_pending WHERE {OfRow(row)}");
 
-    /// <summary>Returns the numbers of all such calls of a program.</summary>
+    /// <summary>Returns the numbers of a program's host calls that have that mark.</summary>
     public Task<IReadOnlyList<long>> ListStartedAsync(ProgramRecord program) =>
         database.QueryAsync<long>(
             program.Id.Tenant,
@@ -156,11 +154,7 @@ internal sealed class PendingCallTable(SqlDatabase database)
         catch (QuotaExceededException)
         {
             // A call that is opened again after a recovery needs no room.
-            if (
-                !await database
-                    .FindAsync<bool>(tenant, $"SELECT 1 FROM iridium_pending WHERE {OfRow(call.Row)}")
-                    .ConfigureAwait(false)
-            )
+            if (!await ExistsAsync(tenant, call.Row).ConfigureAwait(false))
                 throw;
         }
         StoredPendingCall opened = await InsertAsync(tenant, call, arguments, owner).ConfigureAwait(false);

@@ -62,8 +62,8 @@ internal sealed class RateLimitTable(SqlDatabase database)
                 $"""
                     SELECT l.name, t.name AS tenant, l.definition
                     FROM iridium_rate_limit l LEFT JOIN iridium_tenant t ON t.id = l.tenant WHERE t.deleted_by IS NULL
-                        AND (l.name, COALESCE(t.name, '')) > ({last?.Name ?? ""}, {last?.Tenant
-                        ?? ""}) ORDER BY 1, 2 NULLS FIRST
+                        AND (l.name, COALESCE(t.name, '')) > ({last?.Name ?? ""}, {last?.Tenant ?? ""})
+                    ORDER BY 1, 2 NULLS FIRST
                     """,
             row => new StoredRateLimit(
                 row.Text("name"),

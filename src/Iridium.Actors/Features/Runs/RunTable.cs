@@ -334,13 +334,12 @@ internal sealed class RunTable(SqlDatabase database)
 
     /// <summary>Returns those of the keys whose latest runs have ended.</summary>
     public Task<IReadOnlyList<long>> ListEndedAsync(ProgramRecord program, long[] keys) =>
-        database.QueryAsync(
+        database.QueryAsync<long>(
             program.Id.Tenant,
             $"""
             SELECT key FROM iridium_run WHERE tenant = {TenantTable.IdOf(program.Id.Tenant)}
                 AND program = {program.Id.Name} AND key IN {keys} AND retry = 0 AND ended_at IS NOT NULL
-            """,
-            row => row.Long("key")
+            """
         );
 
     /// <summary>Returns whether a run has been redelivered or dismissed. No replay shows that.</summary>

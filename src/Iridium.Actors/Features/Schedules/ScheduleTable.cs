@@ -248,15 +248,14 @@ internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
     )
     {
         SqlText isLatest = $"version = {(long?)subscriber?.Version}";
+        bool isStalled = schedules.Any(one => one.IsStalled);
         transaction.Add(
             $"""
             UPDATE iridium_deployment AS d
             SET schedules = CASE WHEN {isLatest} THEN {ScheduleState.Format(schedules)} END,
                 occurs_at = CASE WHEN {isLatest} AND {DeploymentStates.Of($"d.tenant", $"d.name")} IS NULL
                     THEN {schedules.Min(one => one.Next)} END,
-                stall = COALESCE(stall, CASE WHEN {isLatest} AND {schedules.Any(one =>
-                one.IsStalled
-            )} THEN 'suspected' END)
+                stall = COALESCE(stall, CASE WHEN {isLatest} AND {isStalled} THEN 'suspected' END)
             WHERE tenant = {tenant} AND name = {name} AND (schedules IS NOT NULL OR {isLatest})
             """
         );

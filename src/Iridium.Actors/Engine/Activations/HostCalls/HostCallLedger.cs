@@ -175,7 +175,7 @@ internal sealed class HostCallLedger(
         if (_isStarted || _awaited is not { Call.Kind: PendingCallKind.Callback })
             return _isStarted;
         PendingCallTable table = await GetTableAsync().ConfigureAwait(false);
-        return await table.HasStartedAsync(Tenant, StartRow).ConfigureAwait(false);
+        return await table.ExistsAsync(Tenant, StartRow).ConfigureAwait(false);
     }
 
     /// <summary>
