@@ -59,7 +59,7 @@ internal sealed class RecordedDebugCommand(DebugConsole console, PythonDependenc
         try
         {
             await using FileStream archive = File.OpenRead(path);
-            IProgramHistory history = await IridiumArchive.OpenHistoryAsync(archive, program);
+            IProgramHistory history = await new ArchivedHistory(archive).OpenAsync(program);
             var debugger = new HistoryDebugger(program ?? path, history);
             _output.WriteSanitized(
                 $"The archived history covers positions {history.Start} to {history.End}. `help` lists the commands."

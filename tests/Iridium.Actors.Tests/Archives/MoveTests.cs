@@ -257,7 +257,7 @@ public sealed class MoveTests : IDisposable
         await node.Client.GetProgram("shop", "ada").Call("note", "own");
         byte[] archive = await node.Client.ExportAsync(new ExportOptions { Program = "shop/ada" });
 
-        IProgramHistory history = await IridiumArchive.OpenHistoryAsync(new MemoryStream(archive));
+        IProgramHistory history = await new ArchivedHistory(new MemoryStream(archive)).OpenAsync();
 
         history.GoTo(history.End);
         Assert.Equal("own\n", history.Output);
@@ -279,7 +279,7 @@ public sealed class MoveTests : IDisposable
             archive = await node.Client.ExportAsync();
         }
 
-        IProgramHistory history = await IridiumArchive.OpenHistoryAsync(new MemoryStream(archive), "shop/ada");
+        IProgramHistory history = await new ArchivedHistory(new MemoryStream(archive)).OpenAsync("shop/ada");
 
         TimelineEntry[] calls = [.. history.GetTimeline().Where(entry => entry.Kind == TimelineEntryKind.Call)];
         Assert.Equal(["note", "note", "visit"], calls.Select(call => call.Name));
@@ -288,7 +288,7 @@ public sealed class MoveTests : IDisposable
         history.GoTo(history.End);
         Assert.Equal("['old', 'new']", history.GetVariables().Variables.Single(one => one.Name == "notes").Value);
         var unclear = await Assert.ThrowsAsync<ProgramNotFoundException>(() =>
-            IridiumArchive.OpenHistoryAsync(new MemoryStream(archive))
+            new ArchivedHistory(new MemoryStream(archive)).OpenAsync()
         );
         Assert.Contains("iridium.kv, shop/ada", unclear.Message);
     }

@@ -197,7 +197,7 @@ public sealed class PackedInstanceTests : EventTest
         ProgramHandle program = await RunAsync();
         byte[] archive = await Client.ExportAsync(new ExportOptions { Program = program.Id.Name });
 
-        IProgramHistory history = await IridiumArchive.OpenHistoryAsync(new MemoryStream(archive), program.Id.Name);
+        IProgramHistory history = await new ArchivedHistory(new MemoryStream(archive)).OpenAsync(program.Id.Name);
 
         history.GoTo(history.End);
         Assert.Equal("before\nafter\n", history.Output);

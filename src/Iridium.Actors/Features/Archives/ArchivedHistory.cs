@@ -8,9 +8,10 @@ namespace Iridium.Actors.Features.Archives;
 /// <summary>Opens the history of one program in an archive, for the debugger.</summary>
 /// <remarks>
 /// The archive is read twice, first for the history and then for the code that it names, so that only this program's
-/// data is kept in memory.
+/// data is kept in memory. The history is replayed in this process. It calls no host function and no other program.
 /// </remarks>
-internal sealed class ArchivedHistory(Stream archive, CancellationToken cancellationToken)
+/// <param name="archive">It must be seekable.</param>
+internal sealed class ArchivedHistory(Stream archive)
 {
     /// <summary>Keeps an error message short when it suggests programs from a large archive.</summary>
     private const int SuggestedNames = 5;
@@ -22,7 +23,10 @@ internal sealed class ArchivedHistory(Stream archive, CancellationToken cancella
     private ArchivedProgram? _program;
 
     /// <param name="name">Null for the archive's only program.</param>
-    public async Task<IProgramHistory> OpenAsync(string? name)
+    /// <exception cref="InvalidArchiveException">The archive is truncated, corrupt or inconsistent.</exception>
+    /// <exception cref="ProgramNotFoundException">The archive has no such program.</exception>
+    /// <exception cref="ProgramRejectedException">The history cannot be replayed.</exception>
+    public async Task<IProgramHistory> OpenAsync(string? name = null)
     {
         long start = archive.Position;
         ProgramId id = await ReadHistoryAsync(name).ConfigureAwait(false);
@@ -46,11 +50,11 @@ internal sealed class ArchivedHistory(Stream archive, CancellationToken cancella
     private async Task<ProgramId> ReadHistoryAsync(string? name)
     {
         var reader = new ArchiveReader(archive);
-        ArchiveHeader header = await reader.ReadHeaderAsync(cancellationToken).ConfigureAwait(false);
+        ArchiveHeader header = await reader.ReadHeaderAsync(default).ConfigureAwait(false);
         name ??= header.Program.Length > 0 ? header.Program : null;
         List<string> names = [];
         bool isWanted = false;
-        while (await reader.ReadAsync(cancellationToken).ConfigureAwait(false) is { } record)
+        while (await reader.ReadAsync(default).ConfigureAwait(false) is { } record)
         {
             if (record.Program is { } program)
             {
@@ -109,12 +113,12 @@ internal sealed class ArchivedHistory(Stream archive, CancellationToken cancella
     private async Task<Dictionary<string, StoredVersion>> ReadCodeAsync()
     {
         var reader = new ArchiveReader(archive);
-        await reader.ReadHeaderAsync(cancellationToken).ConfigureAwait(false);
+        await reader.ReadHeaderAsync(default).ConfigureAwait(false);
         Dictionary<string, Blob> images = [];
         Dictionary<string, StoredVersion> versions = [];
         while (versions.Count < _templates.Count)
         {
-            ArchiveRecord record = await reader.ReadAsync(cancellationToken).ConfigureAwait(false)
+            ArchiveRecord record = await reader.ReadAsync(default).ConfigureAwait(false)
                 ?? throw new InvalidDataException("The archive changed while it was being read.");
             if (record.HasImage && BlobHash.Of(record.Image.Span).Hex is var image && _images.Contains(image))
                 images[image] = new Blob(image, record.Image.Memory);
