@@ -5,6 +5,16 @@ using Iridium.Palladium.Code;
 
 namespace Iridium.Actors.Features.Archives;
 
+/// <summary>What is remembered of a template in an archive.</summary>
+/// <param name="Settings">The hash of everything in it but its image.</param>
+internal sealed record KnownTemplate(
+    ProgramOrigin Origin,
+    BlobHash Settings,
+    string? Handlers,
+    int RecipeVersion,
+    bool IsStartedModule
+);
+
 /// <summary>
 /// Decides whether the records of an archive are consistent, one at a time. Everything that a record refers to must
 /// precede it in the same archive, so an archive cannot reach what a store already holds.
@@ -17,15 +27,8 @@ internal sealed class ArchiveRules
     private static readonly MessageParser<Template> TemplateParser = Template.Parser.WithDiscardUnknownFields(true);
 
     private readonly HashSet<string> _images = [];
-    private readonly Dictionary<string, ProgramOrigin> _templates = [];
-
-    /// <summary>For each template, the hash of everything in it but its image.</summary>
-    private readonly Dictionary<string, BlobHash> _settings = [];
-
+    private readonly Dictionary<string, KnownTemplate> _templates = [];
     private readonly Dictionary<(string Deployment, int Version), string> _versions = [];
-    private readonly Dictionary<string, string> _handlers = [];
-    private readonly Dictionary<string, int> _recipeVersions = [];
-    private readonly HashSet<string> _startedModules = [];
     private readonly HashSet<string> _deployments = [];
     private ArchiveHeader? _header;
     private ProgramRules? _program;
@@ -77,8 +80,7 @@ internal sealed class ArchiveRules
     /// <summary>Returns the hash of a version's template, or null if the archive lacks that version.</summary>
     public string? FindTemplate(string deployment, int version) => _versions.GetValueOrDefault((deployment, version));
 
-    /// <summary>Returns what the programs of a template in the archive are made from.</summary>
-    public ProgramOrigin OriginOf(string template) =>
+    public KnownTemplate TemplateOf(string template) =>
         _templates.GetValueOrDefault(template) ?? throw new InvalidDataException("a template is missing");
 
     /// <exception cref="InvalidDataException">The record breaks a rule. The message is a clause.</exception>
@@ -148,12 +150,6 @@ internal sealed class ArchiveRules
         }
         Require(_images.Count + _templates.Count <= MaxCodeRecords, "it has too many versions for one archive");
     }
-
-    /// <summary>Returns the <see cref="Template.StoredHandlers"/> of a template in the archive.</summary>
-    public string? HandlersOf(string template) => _handlers.GetValueOrDefault(template);
-
-    /// <summary>Returns the <see cref="Template.RecipeVersion"/> of a template in the archive.</summary>
-    public int RecipeVersionOf(string template) => _recipeVersions.GetValueOrDefault(template);
 
     private static bool IsKey(string key) => key.Length == 32 && key.All(char.IsAsciiHexDigitLower);
 
@@ -232,25 +228,24 @@ internal sealed class ArchiveRules
             (ProgramKind)template.Kind,
             CreatedAt: default
         );
-        Require(_templates.TryAdd(hash.Hex, origin), "a template is repeated");
         var settings = new Template(template) { Image = "" };
         settings.OldHostFunctions.Clear();
-        _settings[hash.Hex] = BlobHash.Of(settings.ToByteArray());
-        if (template.StoredHandlers is { } handlers)
-            _handlers[hash.Hex] = Handler.Format(Handler.Parse(handlers));
-        if (template.RecipeVersion > 0)
-            _recipeVersions[hash.Hex] = template.RecipeVersion;
-        if (template.Module.Length == 0)
-            return;
-        Require(origin.Kind == ProgramKind.Service, "a started module is not a service");
-        _startedModules.Add(hash.Hex);
+        var known = new KnownTemplate(
+            origin,
+            BlobHash.Of(settings.ToByteArray()),
+            template.StoredHandlers is { } handlers ? Handler.Format(Handler.Parse(handlers)) : null,
+            Math.Max(0, template.RecipeVersion),
+            IsStartedModule: template.Module.Length > 0
+        );
+        Require(_templates.TryAdd(hash.Hex, known), "a template is repeated");
+        Require(!known.IsStartedModule || origin.Kind == ProgramKind.Service, "a started module is not a service");
     }
 
     private void CheckVersion(ArchivedVersion version)
     {
-        ProgramOrigin origin = OriginOf(version.Template);
+        (ProgramOrigin origin, _, _, _, bool isStartedModule) = TemplateOf(version.Template);
         Require(origin.Deployment.Length > 0, "a version has no deployment");
-        Require(!_startedModules.Contains(version.Template), "a version is a started module");
+        Require(!isStartedModule, "a version is a started module");
         RequireTime(version.DeployedAt);
         Require(
             _versions.TryAdd((origin.Deployment, origin.Version), version.Template),
@@ -265,15 +260,12 @@ internal sealed class ArchiveRules
         ProgramId id = null!;
         RequireName("a program's name", () => id = ProgramId.Parse(_header!.Tenant, program.Name));
         Require(id.Name == program.Name, "a program's name ends with a slash");
-        ProgramOrigin origin = OriginOf(program.Template);
+        (ProgramOrigin origin, BlobHash settings, _, _, bool isStartedModule) = TemplateOf(program.Template);
         Require(id.Key.Length == 0 || id.Deployment == origin.Deployment, $"'{id}' has the code of another deployment");
-        Require(
-            id.Key.Length == 0 || !_startedModules.Contains(program.Template),
-            $"'{id}' is an instance with the code of a started module"
-        );
+        Require(id.Key.Length == 0 || !isStartedModule, $"'{id}' is an instance with the code of a started module");
         // A program that a script has started outlives the script's deployment.
-        bool needsVersion = origin.Deployment.Length > 0 && !_startedModules.Contains(program.Template);
-        Require(!needsVersion || IsOfVersion(origin), $"the version of '{id}' is missing");
+        bool needsVersion = origin.Deployment.Length > 0 && !isStartedModule;
+        Require(!needsVersion || IsOfVersion(origin, settings), $"the version of '{id}' is missing");
         _program = new ProgramRules(program, origin, this);
         _program.CheckStart();
         Programs++;
@@ -283,7 +275,7 @@ internal sealed class ArchiveRules
     /// Returns whether a template is that of a version in the archive. Its image can differ, because a program that was
     /// upgraded while a task waited has an image of its own, with that task's old code.
     /// </summary>
-    private bool IsOfVersion(ProgramOrigin origin) =>
+    private bool IsOfVersion(ProgramOrigin origin, BlobHash settings) =>
         _versions.TryGetValue((origin.Deployment, origin.Version), out string? version)
-        && _settings[version] == _settings[origin.Template.Hex];
+        && _templates[version].Settings == settings;
 }

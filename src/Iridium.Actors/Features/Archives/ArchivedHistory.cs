@@ -107,7 +107,7 @@ internal sealed class ArchivedHistory(Stream archive)
         if ((record.Program?.Template ?? rules.Identity?.Template) is not { } template)
             return;
         _templates.Add(template);
-        _images.Add(rules.OriginOf(template).Image.Hex);
+        _images.Add(rules.TemplateOf(template).Origin.Image.Hex);
     }
 
     private async Task<Dictionary<string, StoredVersion>> ReadCodeAsync()

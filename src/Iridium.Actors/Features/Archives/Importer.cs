@@ -195,7 +195,7 @@ internal sealed class Importer(
                 _batch.AddBlob(record.Template.Memory);
                 break;
             case ArchiveRecord.KindOneofCase.Version:
-                AddVersion(record.Version, rules);
+                AddVersion(record.Version, rules.TemplateOf(record.Version.Template));
                 break;
             case ArchiveRecord.KindOneofCase.Draft:
                 byte[] json = record.Draft.ToArrayWithoutCopy();
@@ -203,7 +203,7 @@ internal sealed class Importer(
                 _batch.AddRow(json.Length, write => write.Add(put));
                 break;
             case ArchiveRecord.KindOneofCase.Program:
-                AddProgram(record.Program, rules.OriginOf(record.Program.Template));
+                AddProgram(record.Program, rules.TemplateOf(record.Program.Template).Origin);
                 break;
             case ArchiveRecord.KindOneofCase.Entry:
                 AddHistory(record.Entry, isSnapshot: false);
@@ -235,14 +235,14 @@ internal sealed class Importer(
         }
     }
 
-    private void AddVersion(ArchivedVersion archived, ArchiveRules rules)
+    private void AddVersion(ArchivedVersion archived, KnownTemplate known)
     {
-        (string name, int number, BlobHash template, BlobHash image, _, _) = rules.OriginOf(archived.Template);
+        (string name, int number, BlobHash template, BlobHash image, _, _) = known.Origin;
         DateTimeOffset deployedAt = ArchiveFormat.ToTime(archived.DeployedAt);
         var version = new DeploymentRecord(tenant, name, number, template, image, deployedAt)
         {
-            Handlers = rules.HandlersOf(archived.Template),
-            RecipeVersion = rules.RecipeVersionOf(archived.Template),
+            Handlers = known.Handlers,
+            RecipeVersion = known.RecipeVersion,
             Schedules = archived.Schedules.Length == 0 ? null : ReadSchedules(),
             State = archived.State switch
             {
@@ -255,7 +255,7 @@ internal sealed class Importer(
         _batch.AddVersion(version);
         // A version without an origin counts as never used, and would be pruned before its packed instances are.
         if (version.Handlers is not null)
-            AddOrigin(new OriginKey(tenant, rules.OriginOf(archived.Template)));
+            AddOrigin(new OriginKey(tenant, known.Origin));
 
         string? ReadSchedules()
         {
@@ -320,7 +320,7 @@ internal sealed class Importer(
                 $"The script '{_program.Record.Id}' ran without a limit on its fuel, which only the tenant "
                     + $"{ProgramId.DefaultTenant} allows. Nothing was imported. Import it there, or delete it first."
             );
-        AddOrigin(OriginKey.Of(_program.Record with { Origin = rules.OriginOf(identity.Template) }));
+        AddOrigin(OriginKey.Of(_program.Record with { Origin = rules.TemplateOf(identity.Template).Origin }));
     }
 
     private void AddOrigin(OriginKey origin)

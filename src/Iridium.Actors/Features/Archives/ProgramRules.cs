@@ -96,7 +96,7 @@ internal sealed class ProgramRules(ArchivedProgram program, ProgramOrigin origin
     private Identity CheckIdentity(Identity? identity)
     {
         Require(identity is { Limits: not null, Engine: not null }, "has a history without a header");
-        ProgramOrigin earlier = archive.OriginOf(identity!.Template);
+        ProgramOrigin earlier = archive.TemplateOf(identity!.Template).Origin;
         bool isOwn = origin.Deployment.Length == 0 ? earlier == origin : earlier.Deployment == origin.Deployment;
         Require(isOwn, "has a history with the code of another deployment");
         return identity;
