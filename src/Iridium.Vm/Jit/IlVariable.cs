@@ -1,4 +1,3 @@
-using System.Reflection;
 using System.Reflection.Emit;
 
 namespace Iridium.Vm.Jit;
@@ -19,8 +18,8 @@ internal sealed class IlVariable(Action<ILGenerator>? target, Action<ILGenerator
     public static IlVariable Argument(byte number) =>
         new(null, il => il.Emit(OpCodes.Ldarg_S, number), il => il.Emit(OpCodes.Starg_S, number));
 
-    public static IlVariable Field(IlExpression owner, FieldInfo field) =>
-        new(owner.Emit, il => il.Emit(OpCodes.Ldfld, field), il => il.Emit(OpCodes.Stfld, field));
+    public static IlVariable At(IlExpression address, OpCode load, OpCode store) =>
+        new(address.Emit, il => il.Emit(load), il => il.Emit(store));
 
     /// <param name="bytes">The size of a <see cref="byte"/>, an <see cref="int"/> or a <see cref="double"/>.</param>
     public static IlVariable At(IlExpression address, int bytes, bool isAligned = true)

@@ -31,11 +31,7 @@ internal static class MachineMembers
     /// <summary>Returns the read-only data without a growing program's spare capacity.</summary>
     private static byte[] GetData(AssemblyMachine machine) => CompiledProgram.Of(machine.Program).Program.Data;
 
-    private static IlVariable Field(string name) =>
-        IlVariable.Field(
-            Instance,
-            typeof(AssemblyMachine).GetField(name, BindingFlags.Instance | BindingFlags.NonPublic)!
-        );
+    private static IlVariable Field(string name) => Instance.Field<AssemblyMachine>(name);
 
     private static MethodInfo First(Type element) =>
         typeof(MemoryMarshal)

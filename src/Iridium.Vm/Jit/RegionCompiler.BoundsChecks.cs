@@ -26,8 +26,8 @@ internal sealed partial class RegionCompiler
         _elimination = loop;
         BranchUnlessBelowLimit(loop, original);
 
-        Label again = _il.DefineLabel();
-        _il.MarkLabel(again);
+        Label again = NewLabel();
+        Mark(again);
         List<LoopExit> exits = WriteIterations(head, jump);
         Assign(_heapAddress, HeapAddress);
         _deferred = _deferred.WithoutStep(loop.Address);
@@ -35,24 +35,24 @@ internal sealed partial class RegionCompiler
         if (checksFuel)
             Branch(Fuel, OpCodes.Bge, (long)UnrollFactor * words, again);
         else
-            _il.Emit(OpCodes.Br, again);
+            Go(again);
         Store(loop.Address, HeapAddress.ToInt32());
         _knownFlag = flagIfTaken;
         ContinueAt(head);
 
         foreach (LoopExit exit in exits)
         {
-            _il.MarkLabel(exit.Label);
+            Mark(exit.Label);
             _deferred = exit.Deferred;
             Store(loop.Address, HeapAddress.ToInt32());
             WriteDeferred();
             // A negative address is also below the limit. Leave that case to the original loop.
-            Label end = _il.DefineLabel();
+            Label end = NewLabel();
             Branch(LocalOf(loop.Address)!, OpCodes.Bge, 0, end);
             AddFuel(-words);
             _knownFlag = flagIfTaken;
             ContinueAt(head);
-            _il.MarkLabel(end);
+            Mark(end);
             _knownFlag = !flagIfTaken;
             FallInto(_graph.Next(jump));
         }

@@ -58,7 +58,7 @@ internal sealed partial class RegionCompiler
     {
         if (_graph.IsInside(index))
             PrepareBlock(index);
-        _il.Emit(OpCodes.Br, _graph.IsInside(index) ? _blocks[index] : ExitAt(index, mayEndSlice));
+        Go(_graph.IsInside(index) ? _blocks[index] : ExitAt(index, mayEndSlice));
     }
 
     /// <summary>Puts the flag and the registers where a block expects them.</summary>
@@ -71,10 +71,10 @@ internal sealed partial class RegionCompiler
 
     private void WriteConditionalJump()
     {
-        Label notTaken = _il.DefineLabel();
+        Label notTaken = NewLabel();
         bool? flag = BranchUnlessTaken(_current, notTaken);
         WriteJump();
-        _il.MarkLabel(notTaken);
+        Mark(notTaken);
         _knownFlag = flag;
     }
 
@@ -146,13 +146,13 @@ internal sealed partial class RegionCompiler
         Assign(_jumpAddress, address);
         foreach (int target in targets)
         {
-            Label other = _il.DefineLabel();
+            Label other = NewLabel();
             Branch(_jumpAddress, OpCodes.Bne_Un, _graph.AddressOf(target), other);
             arriving?.Invoke();
             GoTo(target, mayEndSlice: true);
-            _il.MarkLabel(other);
+            Mark(other);
         }
-        _il.Emit(OpCodes.Br, Leave());
+        Go(Leave());
     }
 
     private void GoToAddressByTable(IlExpression address, int[] targets, Action? arriving)
@@ -161,15 +161,14 @@ internal sealed partial class RegionCompiler
         var table = new Label[targets.Max() - first + 1];
         Array.Fill(table, Leave());
         foreach (int target in targets)
-            table[target - first] = _il.DefineLabel();
+            table[target - first] = NewLabel();
         Assign(_jumpAddress, address - _graph.AddressOf(first));
         Branch(_jumpAddress & (InstructionSet.WordBytes - 1), OpCodes.Brtrue, Leave());
-        (_jumpAddress >>> int.Log2(InstructionSet.WordBytes)).Emit(_il);
-        _il.Emit(OpCodes.Switch, table);
-        _il.Emit(OpCodes.Br, Leave());
+        Switch(_jumpAddress >>> int.Log2(InstructionSet.WordBytes), table);
+        Go(Leave());
         foreach (int target in targets)
         {
-            _il.MarkLabel(table[target - first]);
+            Mark(table[target - first]);
             arriving?.Invoke();
             GoTo(target, mayEndSlice: true);
         }

@@ -26,14 +26,14 @@ internal sealed partial class RegionCompiler
 
         bool? flag = _knownFlag;
         int spent = DistanceFromEntry(call) + 1;
-        Label notInlined = _il.DefineLabel();
+        Label notInlined = NewLabel();
         BranchUnlessFuel(spent + path.Fuel, notInlined);
         BranchUnlessStack(path.SlotsAbove > _room ? path.SlotsAbove : 0, path.SlotsBelow, notInlined);
         List<InlinedReturn> returns = WritePath(path, VirtualStack.Empty.Call(_graph.AddressOf(site)), spent);
         _current = call;
         foreach (InlinedReturn returned in returns)
         {
-            _il.MarkLabel(returned.Label);
+            Mark(returned.Label);
             _knownFlag = returned.Flag;
             if (path.Dropped > 0)
                 ChangeDepth(-path.Dropped.Value);
@@ -41,7 +41,7 @@ internal sealed partial class RegionCompiler
             ContinueAt(site);
         }
         _knownFlag = flag;
-        _il.MarkLabel(notInlined);
+        Mark(notInlined);
     }
 
     /// <param name="spent">The fuel used since the entry point before the outermost call.</param>
@@ -53,10 +53,10 @@ internal sealed partial class RegionCompiler
                 WriteInlined(instruction.Index, stack, spent);
                 return WritePath(instruction.Next, instruction.After, spent + instruction.Length);
             case InlinePath.Branch branch:
-                Label notTaken = _il.DefineLabel();
+                Label notTaken = NewLabel();
                 bool? flag = BranchUnlessTaken(branch.Index, notTaken);
                 List<InlinedReturn> returns = WritePath(branch.Taken, stack, spent + branch.Length);
-                _il.MarkLabel(notTaken);
+                Mark(notTaken);
                 _knownFlag = flag;
                 return [.. returns, .. WritePath(branch.NotTaken, stack, spent + branch.Length)];
             case InlinePath.Call call:
@@ -69,8 +69,8 @@ internal sealed partial class RegionCompiler
                 ContinueAt(exit.Index);
                 return [];
             default:
-                var returned = new InlinedReturn(_il.DefineLabel(), _knownFlag, spent + 1);
-                _il.Emit(OpCodes.Br, returned.Label);
+                var returned = new InlinedReturn(NewLabel(), _knownFlag, spent + 1);
+                Go(returned.Label);
                 return [returned];
         }
     }
@@ -80,18 +80,18 @@ internal sealed partial class RegionCompiler
     private int Join(List<InlinedReturn> returns)
     {
         bool agree = returns.All(returned => returned.Flag == returns[0].Flag);
-        Label together = _il.DefineLabel();
+        Label together = NewLabel();
         // Emit the first return last, so that it falls through.
         for (int number = returns.Count - 1; number >= 0; number--)
         {
-            _il.MarkLabel(returns[number].Label);
+            Mark(returns[number].Label);
             AddFuel(returns[0].Spent - returns[number].Spent);
             if (!agree)
                 StoreFlag(returns[number].Flag);
             if (number > 0)
-                _il.Emit(OpCodes.Br, together);
+                Go(together);
         }
-        _il.MarkLabel(together);
+        Mark(together);
         _knownFlag = agree ? returns[0].Flag : null;
         return returns[0].Spent;
     }
@@ -136,7 +136,7 @@ internal sealed partial class RegionCompiler
     private IlVariable InlinedSlot(int slot)
     {
         while (_slotLocals.Count <= slot)
-            _slotLocals.Add(IlVariable.Local(_il, typeof(int)));
+            _slotLocals.Add(IlVariable.Local(Il, typeof(int)));
         return slot < 0 ? Slot(_depth, slot) : _slotLocals[slot];
     }
 

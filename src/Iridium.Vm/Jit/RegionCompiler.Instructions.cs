@@ -48,7 +48,7 @@ internal sealed partial class RegionCompiler
                 WriteReturn();
                 break;
             default:
-                _il.Emit(OpCodes.Br, Leave());
+                Go(Leave());
                 break;
         }
         return _graph.Next(_current);
@@ -155,10 +155,10 @@ internal sealed partial class RegionCompiler
         Branch(B, OpCodes.Brfalse, Leave());
         if (signed)
         {
-            Label safe = _il.DefineLabel();
+            Label safe = NewLabel();
             Branch(B, OpCodes.Bne_Un, -1, safe);
             Branch(A, OpCodes.Beq, int.MinValue, Leave());
-            _il.MarkLabel(safe);
+            Mark(safe);
         }
         Assign(_quotient, A.Apply(signed ? OpCodes.Div : OpCodes.Div_Un, B));
         Assign(_remainder, A - _quotient * B);

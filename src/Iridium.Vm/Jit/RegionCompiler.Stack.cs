@@ -77,11 +77,11 @@ internal sealed partial class RegionCompiler
             Assign(top, isFloat ? FloatA : A);
         if (CurrentOpcode is Opcode.Enter)
         {
-            SlotAddress(_depth).Emit(_il);
-            _il.Emit(OpCodes.Ldc_I4_0);
-            _il.Emit(OpCodes.Ldc_I4, Word.Value * sizeof(int));
-            _il.Emit(OpCodes.Unaligned, (byte)sizeof(int));
-            _il.Emit(OpCodes.Initblk);
+            SlotAddress(_depth).Emit(Il);
+            Il.Emit(OpCodes.Ldc_I4_0);
+            Il.Emit(OpCodes.Ldc_I4, Word.Value * sizeof(int));
+            Il.Emit(OpCodes.Unaligned, (byte)sizeof(int));
+            Il.Emit(OpCodes.Initblk);
         }
         ChangeDepth(SlotsPushedBy(in Word));
         if (CurrentOpcode is Opcode.Pop or Opcode.Popf)

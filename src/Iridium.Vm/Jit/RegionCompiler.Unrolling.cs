@@ -48,7 +48,7 @@ internal sealed partial class RegionCompiler
             return;
         _repeated += UnrollFactor * words;
 
-        Label original = _il.DefineLabel();
+        Label original = NewLabel();
         BranchUnlessFuel(UnrollFactor * words, original);
         _defers = true;
         if (BoundsCheckElimination.Find(_graph, head, jump) is { } loop && LocalOf(loop.Address) is not null)
@@ -58,7 +58,7 @@ internal sealed partial class RegionCompiler
         _defers = false;
         _knownFlag = null;
         _stackChecked = false;
-        _il.MarkLabel(original);
+        Mark(original);
     }
 
     private void WriteWithBoundsChecks(int head, int jump)
@@ -68,7 +68,7 @@ internal sealed partial class RegionCompiler
         ContinueAt(head);
         foreach (LoopExit exit in exits)
         {
-            _il.MarkLabel(exit.Label);
+            Mark(exit.Label);
             _deferred = exit.Deferred;
             _knownFlag = exit.Flag;
             WriteDeferred();
@@ -86,7 +86,7 @@ internal sealed partial class RegionCompiler
             int index = head;
             while (index != jump && !_graph.IsFusedWithNext(index))
                 index = WriteInstruction(index);
-            Label done = _il.DefineLabel();
+            Label done = NewLabel();
             bool? flag = null;
             if (_elimination is null)
                 flag = BranchUnlessTaken(index, done);

@@ -15,7 +15,7 @@ internal sealed partial class RegionCompiler(
     ILGenerator il,
     SpeculatedConstants constants,
     bool checksFuel
-)
+) : IlWriter(il)
 {
     private readonly record struct Exit(
         int Index,
@@ -33,7 +33,6 @@ internal sealed partial class RegionCompiler(
     private static readonly IlVariable EntryNumber = IlVariable.Argument(4);
 
     private readonly RegionGraph _graph = graph;
-    private readonly ILGenerator _il = il;
     private readonly SpeculatedConstants _constants = constants;
     private readonly RegisterCachingScope?[] _scopes = new RegisterCachingScopes(graph, constants).Choose();
     private readonly Dictionary<int, Label> _blocks = graph.Leaders.ToDictionary(index => index, _ => il.DefineLabel());
@@ -124,7 +123,7 @@ internal sealed partial class RegionCompiler(
             foreach (int register in RegisterUse.In(scope.Cached))
             {
                 Type type = register < RegisterUse.FirstFloat ? typeof(int) : typeof(double);
-                scope.Locals[register] = IlVariable.Local(_il, type);
+                scope.Locals[register] = IlVariable.Local(Il, type);
             }
         }
     }
@@ -132,16 +131,15 @@ internal sealed partial class RegionCompiler(
     /// <summary>Returns at once if there is no machine, or if a register does not hold its constant.</summary>
     private void WriteGuards()
     {
-        Label failed = _il.DefineLabel();
-        Label passed = _il.DefineLabel();
+        Label failed = NewLabel();
+        Label passed = NewLabel();
         Branch(MachineMembers.Instance, OpCodes.Brfalse, failed);
         foreach (int register in RegisterUse.In(_constants.Registers))
             Branch(InMachine(register), OpCodes.Bne_Un, _constants[register], failed);
-        _il.Emit(OpCodes.Br, passed);
-        _il.MarkLabel(failed);
-        _il.Emit(OpCodes.Ldc_I8, CompiledRegion.GuardFailed);
-        _il.Emit(OpCodes.Ret);
-        _il.MarkLabel(passed);
+        Go(passed);
+        Mark(failed);
+        Return(CompiledRegion.GuardFailed);
+        Mark(passed);
     }
 
     private void WritePrologue()
@@ -169,15 +167,14 @@ internal sealed partial class RegionCompiler(
         if (Uses(Opcode.Ldrb, Opcode.Ldrw, Opcode.Ldrf))
             Assign(_data, MachineMembers.Data);
 
-        Label[] labels = [.. _entries.Select(_ => _il.DefineLabel())];
-        EntryNumber.Emit(_il);
-        _il.Emit(OpCodes.Switch, labels);
+        Label[] labels = [.. _entries.Select(_ => NewLabel())];
+        Switch(EntryNumber, labels);
         foreach ((int number, int index) in _entries.Index())
         {
             // The switch falls through to the first entry: no other number is ever passed.
-            _il.MarkLabel(labels[number]);
+            Mark(labels[number]);
             ChangeScope(null, ScopeOf(index));
-            _il.Emit(OpCodes.Br, _blocks[index]);
+            Go(_blocks[index]);
         }
     }
 
@@ -193,7 +190,7 @@ internal sealed partial class RegionCompiler(
         {
             if (_graph.IsLeader(index))
             {
-                _il.MarkLabel(_blocks[index]);
+                Mark(_blocks[index]);
                 _knownFlag = null;
                 _stackChecked = false;
                 _current = index;
@@ -208,10 +205,10 @@ internal sealed partial class RegionCompiler(
 
     private void WriteExits()
     {
-        Label epilogue = _il.DefineLabel();
+        Label epilogue = NewLabel();
         foreach ((Exit exit, Label label) in _exits)
         {
-            _il.MarkLabel(label);
+            Mark(label);
             Materialize(exit.Stack);
             Spill(exit.Scope, exit.Deferred);
             Assign(Fuel, Fuel + (1 - DistanceFromEntry(exit.Index) + exit.Deferred.Fuel));
@@ -219,14 +216,13 @@ internal sealed partial class RegionCompiler(
             // A complemented index means that a slice can end here. Otherwise the interpreter continues to a point
             // where one can.
             Assign(_exitIndex, exit.MayEndSlice ? ~exit.Index : exit.Index);
-            _il.Emit(OpCodes.Br, epilogue);
+            Go(epilogue);
         }
-        _il.MarkLabel(epilogue);
+        Mark(epilogue);
         Assign(MachineMembers.Index, _exitIndex);
         foreach ((IlVariable field, IlExpression value) in _cachedFields)
             Assign(field, value);
-        Fuel.Emit(_il);
-        _il.Emit(OpCodes.Ret);
+        Return(Fuel);
     }
 
     /// <summary>Returns the label that exits to the interpreter before an instruction.</summary>
@@ -235,7 +231,7 @@ internal sealed partial class RegionCompiler(
         var exit = new Exit(index, ScopeOf(_current), _knownFlag, mayEndSlice, _deferred, _virtualStack);
         if (!_exits.TryGetValue(exit, out Label label))
         {
-            label = _il.DefineLabel();
+            label = NewLabel();
             _exits[exit] = label;
         }
         return label;
@@ -273,18 +269,4 @@ internal sealed partial class RegionCompiler(
         register < RegisterUse.FirstFloat
             ? IlVariable.At(IntegerFile.Offset(register * sizeof(int)), sizeof(int))
             : IlVariable.At(FloatFile.Offset((register - RegisterUse.FirstFloat) * sizeof(double)), sizeof(double));
-
-    private void Assign(IlVariable variable, IlExpression value) => variable.EmitAssignment(_il, value);
-
-    private void Branch(IlExpression value, OpCode test, Label target)
-    {
-        value.Emit(_il);
-        _il.Emit(test, target);
-    }
-
-    private void Branch(IlExpression left, OpCode comparison, IlExpression right, Label target)
-    {
-        left.Emit(_il);
-        Branch(right, comparison, target);
-    }
 }

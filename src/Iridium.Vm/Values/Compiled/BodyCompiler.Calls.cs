@@ -1,79 +1,53 @@
 using System.Reflection.Emit;
 using Iridium.Vm.Isa;
+using Iridium.Vm.Jit;
 
 namespace Iridium.Vm.Values;
 
 /// <remarks>Calls and returns.</remarks>
 internal sealed unsafe partial class BodyCompiler
 {
-    private void JumpUnlessDirect(Label label)
-    {
-        Load(Argument.Entry);
-        Load(0);
-        Emit(OpCodes.Bge, label);
-    }
+    private void JumpUnlessDirect(Label label) => Branch(EntryCode, OpCodes.Bge, 0, label);
 
     /// <summary>Begins a direct call: copies the arguments and the captured cells, and pushes the frame.</summary>
     private void WriteCallProlog(Label decline)
     {
         (Label bind, Label isBound) = (NewLabel(), NewLabel());
-        LoadFrameSize();
-        CallStep(nameof(CompiledSteps.HasRoomForCall));
-        Emit(OpCodes.Brfalse, decline);
+        Require(Step(nameof(CompiledSteps.HasRoomForCall), Machine, Pointer(0), EntryCode, _body.Registers), decline);
         if (_body.FirstCell == _body.Positional)
         {
-            Load(Argument.Entry);
-            Load(DirectCall.SignatureMask);
-            Emit(OpCodes.And);
-            Load(DirectCall.Of(ReturnKind.Store, _body.Positional, 0));
-            Emit(OpCodes.Bne_Un, bind);
-            Load(Argument.Arguments);
-            Store(_place);
+            RequireEqual(
+                EntryCode & DirectCall.SignatureMask,
+                DirectCall.Of(ReturnKind.Store, _body.Positional, 0),
+                bind
+            );
+            Assign(_place, Arguments);
             for (int offset = 0; offset < _body.Positional * Op.Bytes; offset += Op.Bytes)
                 SetFromPlace(offset, offset);
-            Load(Argument.Callee);
-            Store(_object);
+            Assign(_object, Callee);
             Go(isBound);
         }
         Mark(bind);
-        Load(Argument.Machine);
-        Pointer(0);
-        foreach (
-            Argument argument in (ReadOnlySpan<Argument>)
-                [Argument.Callee, Argument.Arguments, Argument.Call, Argument.Entry]
-        )
-            Load(argument);
-        CallStep(nameof(CompiledSteps.BindDirect));
-        Store(_object, decline);
+        Assign(
+            _object,
+            Step(nameof(CompiledSteps.BindDirect), Machine, Pointer(0), Callee, Arguments, CallSite, EntryCode),
+            decline
+        );
         Mark(isBound);
+        IlExpression cells = _object.Field<FunctionObject>(nameof(FunctionObject.Cells));
         for (int cell = 0; cell < _body.Code.Captures.Length; cell++)
-        {
-            SetObject((_body.FirstCell + cell) * Op.Bytes, () =>
-            {
-                Load(_object, Field<FunctionObject>(nameof(FunctionObject.Cells)));
-                Load(cell);
-                Emit(OpCodes.Ldelem_Ref);
-            });
-        }
-        LoadFrameSize();
-        Load(Argument.Call);
-        CallStep(nameof(CompiledSteps.PushDirect));
-        Store(_depth);
+            SetObject((_body.FirstCell + cell) * Op.Bytes, cells.Apply(OpCodes.Ldelem_Ref, cell));
+        Assign(
+            _depth,
+            Step(nameof(CompiledSteps.PushDirect), Machine, Pointer(0), EntryCode, _body.Registers, CallSite)
+        );
         Begin(0);
-    }
-
-    private void LoadFrameSize()
-    {
-        Load(Argument.Machine);
-        Pointer(0);
-        Load(Argument.Entry);
-        Load(_body.Registers);
     }
 
     /// <summary>Begins to run a frame that has been pushed directly.</summary>
     private void Begin(int index)
     {
-        AddToBudget(() => Load((long)(_body.Start + index)));
+        Assign(Budget, Budget + (long)(_body.Start + index));
         Arrive(index);
     }
 
@@ -81,46 +55,24 @@ internal sealed unsafe partial class BodyCompiler
     private void WriteReturn(Label exit)
     {
         Label indirect = NewLabel();
+        IlExpression op = _body.Start;
+        op += (_at * Op.Bytes).Apply(OpCodes.Conv_U);
         Mark(_return);
         if (_body.AllowsDirectCalls)
         {
             JumpUnlessDirect(indirect);
-            Load(Argument.Machine);
-            Load(_depth);
-            LoadCurrentInstruction();
-            Load(_value, ValueRef);
-            CallStep(nameof(CompiledSteps.TryPopDirect));
-            Emit(OpCodes.Brfalse, indirect);
-            Load(_value);
-            Emit(OpCodes.Ret);
+            Require(Step(nameof(CompiledSteps.TryPopDirect), Machine, _depth, op, ValueRef), indirect);
+            Return(_value);
         }
         else if (_body.AllowsDirectResumption)
         {
             JumpUnlessDirect(indirect);
-            Load(Argument.Machine);
-            Load(_depth);
-            LoadCurrentInstruction();
-            Load(_value);
-            CallStep(nameof(CompiledSteps.TryEndGenerator));
-            Emit(OpCodes.Brfalse, indirect);
+            Require(Step(nameof(CompiledSteps.TryEndGenerator), Machine, _depth, op, _value), indirect);
             ReturnUnbound(DirectCall.Exhausted);
         }
         Mark(indirect);
-        Load(Argument.Machine);
-        LoadCurrentInstruction();
-        Load(_value);
-        CallStep(nameof(CompiledSteps.PerformReturn));
+        Step(nameof(CompiledSteps.PerformReturn), Machine, op, _value).Emit(Il);
         Go(exit);
-
-        void LoadCurrentInstruction()
-        {
-            Load(_body.Start);
-            Load(_at);
-            Load(Op.Bytes);
-            Emit(OpCodes.Mul);
-            Emit(OpCodes.Conv_U);
-            Emit(OpCodes.Add);
-        }
     }
 
     private void WriteCall(int index, Op* op, Seen seen)
@@ -140,8 +92,7 @@ internal sealed unsafe partial class BodyCompiler
 
         void WriteVariant(OpCode skip, int firstArgument, int count, Label otherwise)
         {
-            LoadRef(first);
-            Emit(skip, otherwise);
+            Branch(Ref(first), skip, otherwise);
             WriteCallees(index, op, seen, firstArgument, count);
         }
     }
@@ -163,29 +114,28 @@ internal sealed unsafe partial class BodyCompiler
         );
         if (hasNames)
             return;
+        int room = _localCount - first / Op.Bytes;
         WriteCase(seen, Seen.Native, otherwise =>
         {
             Require<NativeFunction>(op->A, otherwise);
             WriteBuiltIn(index, op, first, count);
-            Perform(nameof(CompiledSteps.PerformNative));
+            Perform(nameof(CompiledSteps.PerformNative), count, room);
         });
         WriteCase(seen, Seen.BuiltInClass, otherwise =>
         {
             Require<ClassObject>(op->A, otherwise);
-            Perform(nameof(CompiledSteps.PerformClass));
+            Perform(nameof(CompiledSteps.PerformClass), count, room);
         });
         WriteCase(seen, Seen.Generator, otherwise =>
         {
             Require<FunctionObject>(op->A, otherwise);
-            Perform(nameof(CompiledSteps.PerformGeneratorCall));
+            Perform(nameof(CompiledSteps.PerformGeneratorCall), count);
         });
 
         void CallThrough<T>(string codeOf, Label otherwise)
         {
             Require<T>(op->A, otherwise);
-            Load(_object);
-            CallFastPath(codeOf);
-            Store(_other, otherwise);
+            Assign(_other, Fast(codeOf, _object), otherwise);
             // A new instance is in its register before __init__ runs.
             CallDirectly(needsBinding: true, storesResult: typeof(T) != typeof(ClassObject));
         }
@@ -207,18 +157,8 @@ internal sealed unsafe partial class BodyCompiler
             Arrive(index + 1);
         }
 
-        void Perform(string method)
-        {
-            Load(Argument.Machine);
-            Load(op);
-            Pointer(op->A);
-            Pointer(first);
-            Load(count);
-            if (method != nameof(CompiledSteps.PerformGeneratorCall))
-                Load(_localCount - first / Op.Bytes);
-            CallStep(method);
-            ContinueIfDone(index);
-        }
+        void Perform(string method, params IlExpression[] sizes) =>
+            ContinueIf(Step(method, [Machine, op, Pointer(op->A), Pointer(first), .. sizes]), index);
     }
 
     /// <summary>
@@ -232,9 +172,7 @@ internal sealed unsafe partial class BodyCompiler
         if (fastPath is null && (builtIn, count) != (FastPath.Next, 1))
             return;
         Label otherwise = NewLabel();
-        Load(_object, Field<NativeFunction>(nameof(NativeFunction.FastPath)));
-        Load((int)builtIn);
-        Emit(OpCodes.Bne_Un, otherwise);
+        RequireEqual(_object.Field<NativeFunction>(nameof(NativeFunction.FastPath)), (int)builtIn, otherwise);
         if (fastPath is null)
         {
             WriteDirectResume(index, first, ReturnKind.Store, otherwise);
@@ -244,16 +182,10 @@ internal sealed unsafe partial class BodyCompiler
         else if (builtIn == FastPath.ListAppend)
         {
             WriteAppend(first, first + Op.Bytes, otherwise);
-            SetNumber(op->A, None, () => Load(0L));
+            SetObject(op->A, None);
         }
         else
-        {
-            Load(Argument.Machine);
-            Address(first);
-            Load(count);
-            CallFastPath(fastPath);
-            SetResult(op->A, otherwise);
-        }
+            SetResult(op->A, Fast(fastPath, Machine, Address(first), count), otherwise);
         Go(Entry(index + 1));
         Mark(otherwise);
     }
@@ -268,12 +200,11 @@ internal sealed unsafe partial class BodyCompiler
             int self = isSearch ? op->C : op->B;
             int other = isSearch ? op->B : op->C;
             int spare = _body.Registers * Op.Bytes;
-            Load(Argument.Machine);
-            Load(op);
-            LoadRef(self);
-            LoadValue(other);
-            CallStep(nameof(CompiledSteps.SpecialMethodOf));
-            Store(_object, otherwise);
+            Assign(
+                _object,
+                Step(nameof(CompiledSteps.SpecialMethodOf), Machine, op, Ref(self), ValueIn(other)),
+                otherwise
+            );
             LoadCodeOfFunction(otherwise);
             Move(spare, self);
             Move(spare + Op.Bytes, other);
@@ -288,25 +219,15 @@ internal sealed unsafe partial class BodyCompiler
                     _body.Registers
                 )
             );
-            SetRegister(
-                op->A,
-                () => Load(_value, ValueRef),
-                () =>
-                {
-                    Load(_value, ValueBits);
-                    Load(op->Plain == Opcode.Notin ? 1L : 0L);
-                    Emit(OpCodes.Xor);
-                }
-            );
+            SetRegister(op->A, ValueRef, ValueBits.Apply(OpCodes.Xor, op->Plain == Opcode.Notin ? 1L : 0L));
             Arrive(index + 1);
         });
 
     /// <summary>Loads the compiled code of the function in <see cref="_object"/> into <see cref="_other"/>.</summary>
     private void LoadCodeOfFunction(Label ifNone)
     {
-        Load(_object, Field<FunctionObject>(nameof(FunctionObject.Body)));
-        Load(Field<FunctionBody>(nameof(FunctionBody.CallCode)));
-        Store(_other, ifNone);
+        IlExpression body = _object.Field<FunctionObject>(nameof(FunctionObject.Body));
+        Assign(_other, body.Field<FunctionBody>(nameof(FunctionBody.CallCode)), ifNone);
     }
 
     /// <summary>
@@ -316,23 +237,12 @@ internal sealed unsafe partial class BodyCompiler
     /// <param name="ifExhausted">Where to continue if the callee is a generator that returns.</param>
     private void WriteDirectCall(int index, int firstArgument, int entry, Label? ifExhausted = null)
     {
-        Load(_other);
-        Load(Argument.Machine);
-        Load(_object);
-        Pointer(firstArgument);
-        Load(_body.Start + index);
-        Load(entry);
-        _il.Emit(OpCodes.Callvirt, (System.Reflection.MethodInfo)Member(typeof(BodyCode), nameof(BodyCode.Invoke)));
-        Store(_value);
+        IlExpression[] arguments = [_other, Machine, _object, Pointer(firstArgument), _body.Start + index, entry];
+        Assign(_value, IlExpression.Invoke(OpCodes.Callvirt, typeof(BodyCode), nameof(BodyCode.Invoke), arguments));
         Label hasResult = NewLabel();
-        Load(_value, ValueRef);
-        Emit(OpCodes.Brtrue, hasResult);
+        Branch(ValueRef, OpCodes.Brtrue, hasResult);
         if (ifExhausted is { } exhausted)
-        {
-            Load(_value, ValueBits);
-            Load(DirectCall.Exhausted);
-            Emit(OpCodes.Beq, exhausted);
-        }
+            Branch(ValueBits, OpCodes.Beq, DirectCall.Exhausted, exhausted);
         Go(_noResult);
         Mark(hasResult);
     }

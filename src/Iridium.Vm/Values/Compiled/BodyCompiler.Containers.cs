@@ -1,5 +1,6 @@
 using System.Reflection.Emit;
 using Iridium.Vm.Isa;
+using Iridium.Vm.Jit;
 
 namespace Iridium.Vm.Values;
 
@@ -8,36 +9,24 @@ internal sealed unsafe partial class BodyCompiler
 {
     private void WriteGetAttribute(int index, Op* op, Seen seen)
     {
-        LoadCache(op);
-        Store(_other);
+        Assign(_other, CacheOf(op));
         WriteCase(seen, Seen.Instance, otherwise =>
         {
             Require<InstanceObject>(op->B, otherwise);
-            Load(_object, ShapeOfObject);
-            Load(_other, Field<InlineCache>(nameof(InlineCache.SlotShape)));
-            Emit(OpCodes.Bne_Un, otherwise);
-            Load(_object);
-            Load(_other, Field<InlineCache>(nameof(InlineCache.Slot)));
-            Call(typeof(InstanceObject), nameof(InstanceObject.SlotAt));
-            Store(_place);
+            RequireEqual(ShapeOfObject, _other.Field<InlineCache>(nameof(InlineCache.SlotShape)), otherwise);
+            IlExpression slot = _other.Field<InlineCache>(nameof(InlineCache.Slot));
+            Assign(_place, IlExpression.Call(typeof(InstanceObject), nameof(InstanceObject.SlotAt), _object, slot));
             SetFromPlace(op->A);
             Go(Entry(index + 1));
         });
         WriteCase(seen, seen.HasFlag(Seen.Instance) ? Seen.Polymorphic | Seen.Other : Seen.Other, otherwise =>
         {
-            Load(Argument.Machine);
-            Load(_other);
-            LoadValue(op->B);
-            CallFastPath(nameof(FastPaths.ReadCached));
-            SetResult(op->A, otherwise);
+            SetResult(op->A, Fast(nameof(FastPaths.ReadCached), Machine, _other, ValueIn(op->B)), otherwise);
             Go(Entry(index + 1));
         });
         WriteCase(seen, Seen.Property, otherwise =>
         {
-            Load(_other);
-            LoadValue(op->B);
-            CallFastPath(nameof(FastPaths.GetterOf));
-            Store(_object, otherwise);
+            Assign(_object, Fast(nameof(FastPaths.GetterOf), _other, ValueIn(op->B)), otherwise);
             LoadCodeOfFunction(otherwise);
             WriteDirectCall(index, op->B, DirectCall.Of(ReturnKind.Store, 1, _body.Registers));
             SetFromValue(op->A);
@@ -48,41 +37,31 @@ internal sealed unsafe partial class BodyCompiler
 
     private void WriteMethod(int index, Op* op, Seen seen)
     {
-        LoadCache(op);
-        Store(_other);
+        Assign(_other, CacheOf(op));
         WriteCase(seen, Seen.Receiver, otherwise =>
         {
-            LoadRef(op->B);
-            Store(_object, otherwise);
-            RequireType(_object, typeof(string), otherwise, isWanted: false);
-            RequireType(_object, Integer.GetType(), otherwise, isWanted: false);
-            Load(_object, ShapeOfObject);
-            LoadMethod(otherwise);
+            Assign(_object, Ref(op->B), otherwise);
+            Branch(HasType(_object, typeof(string)), OpCodes.Brtrue, otherwise);
+            Branch(HasType(_object, Integer.GetType()), OpCodes.Brtrue, otherwise);
+            LoadMethod(ShapeOfObject, otherwise);
         });
         WriteCase(seen, Seen.String, otherwise =>
         {
             Require<string>(op->B, otherwise);
-            Load(Argument.Machine, Field<ValueMachine>(nameof(ValueMachine.StringShape)));
-            LoadMethod(otherwise);
+            LoadMethod(OfMachine(nameof(ValueMachine.StringShape)), otherwise);
         });
         WriteCase(seen, Seen.Polymorphic | Seen.Other, otherwise =>
         {
-            Load(Argument.Machine);
-            Load(_other);
-            LoadValue(op->B);
-            Address(op->A);
-            Require(nameof(FastPaths.LoadCached), otherwise);
+            Require(Fast(nameof(FastPaths.LoadCached), Machine, _other, ValueIn(op->B), Address(op->A)), otherwise);
             Go(Entry(index + 1));
         });
         WriteOtherwise(index, seen);
 
-        void LoadMethod(Label otherwise)
+        void LoadMethod(IlExpression shape, Label otherwise)
         {
-            Load(_other, Field<InlineCache>(nameof(InlineCache.MethodShape)));
-            Emit(OpCodes.Bne_Un, otherwise);
-            SetObject(op->A + Op.Bytes, () => Load(_object));
-            Load(_other);
-            LocateField<InlineCache>(nameof(InlineCache.Member));
+            RequireEqual(shape, _other.Field<InlineCache>(nameof(InlineCache.MethodShape)), otherwise);
+            SetObject(op->A + Op.Bytes, _object);
+            Assign(_place, _other.AddressOf<InlineCache>(nameof(InlineCache.Member)));
             SetFromPlace(op->A);
             Go(Entry(index + 1));
         }
@@ -104,23 +83,16 @@ internal sealed unsafe partial class BodyCompiler
         WriteCase(seen, Seen.Dict, otherwise =>
         {
             Require<DictObject>(op->B, otherwise);
-            Load(Argument.Machine);
-            Load(_object);
-            LoadValue(op->C);
-            if (isName)
-                Load(op);
-            CallFastPath(isName ? nameof(FastPaths.ItemByName) : nameof(FastPaths.ItemOfDict));
-            SetResult(op->A, otherwise);
+            IlExpression item = isName
+                ? Fast(nameof(FastPaths.ItemByName), Machine, _object, ValueIn(op->C), op)
+                : Fast(nameof(FastPaths.ItemOfDict), Machine, _object, ValueIn(op->C));
+            SetResult(op->A, item, otherwise);
             Go(Entry(index + 1));
         });
         WriteCase(seen, Seen.Tuple | Seen.Other, otherwise =>
         {
             RequireTag(op->C, Integer, otherwise);
-            Load(Argument.Machine);
-            LoadRef(op->B);
-            LoadBits(op->C);
-            CallFastPath(nameof(FastPaths.ItemAt));
-            SetResult(op->A, otherwise);
+            SetResult(op->A, Fast(nameof(FastPaths.ItemAt), Machine, Ref(op->B), Bits(op->C)), otherwise);
             Go(Entry(index + 1));
         });
         WriteSpecialMethod(index, op, seen);
@@ -137,11 +109,7 @@ internal sealed unsafe partial class BodyCompiler
         });
         WriteCase(seen, Seen.Dict, otherwise =>
         {
-            Load(Argument.Machine);
-            LoadRef(op->A);
-            Address(op->B);
-            Address(op->C);
-            Require(nameof(FastPaths.SetInDict), otherwise);
+            Require(Fast(nameof(FastPaths.SetInDict), Machine, Ref(op->A), Address(op->B), Address(op->C)), otherwise);
             Go(Entry(index + 1));
         });
         WriteOtherwise(index, (seen & (Seen.Dict | Seen.Instance)) != 0 ? Seen.Other : seen);
@@ -149,44 +117,26 @@ internal sealed unsafe partial class BodyCompiler
 
     private void LocateListItem(int index, int list, int key, Label otherwise)
     {
-        Require<ListObject>(list, otherwise);
-        RequireShape(nameof(ValueMachine.ListShape), otherwise);
+        RequirePlainList(list, otherwise);
         long? constant = IntegerBefore(index, key);
         if (constant is null)
             RequireTag(key, Integer, otherwise);
-        LoadLength(_object);
-        Store(_y);
-        // A negative index counts from the end: x += (x >> 63) & length.
-        if (constant is { } number)
-            Load(number);
-        else
-            LoadBits(key);
-        Emit(OpCodes.Dup);
-        Load(63);
-        Emit(OpCodes.Shr);
-        Load(_y);
-        Emit(OpCodes.And);
-        Emit(OpCodes.Add);
-        Store(_x);
+        Assign(_y, LengthOf(_object).ToInt64());
+        Assign(_x, IntegerIn(key, constant));
+        // A negative index counts from the end.
+        Assign(_x, _x + ((_x >> 63) & _y));
         LocateWithinLength(_object, otherwise);
     }
 
-    private void LoadLength(LocalBuilder list)
-    {
-        Load(list, Field<ListObject>(nameof(ListObject.Length)));
-        Emit(OpCodes.Conv_I8);
-    }
+    private static IlExpression LengthOf(IlExpression list) => list.Field<ListObject>(nameof(ListObject.Length));
 
     /// <summary>
     /// Points <see cref="_place"/> at item <see cref="_x"/> of a list whose length is <see cref="_y"/>.
     /// </summary>
-    private void LocateWithinLength(LocalBuilder list, Label otherwise)
+    private void LocateWithinLength(IlExpression list, Label otherwise)
     {
-        Load(_x);
-        Load(_y);
-        Emit(OpCodes.Bge_Un, otherwise);
-        Load(list, Field<ListObject>(nameof(ListObject.Array)));
-        Locate(() => Load(_x));
+        Branch(_x, OpCodes.Bge_Un, _y, otherwise);
+        Locate(list.Field<ListObject>(nameof(ListObject.Array)), _x);
     }
 
     private void WriteNext(int index, Op* op, Seen seen)
@@ -202,34 +152,24 @@ internal sealed unsafe partial class BodyCompiler
         });
         if (_body.Tiering!.CodeAt(index) == Special.NextPair && (seen & (Seen.Iterator | Seen.Other)) != 0)
         {
-            Load(Argument.Machine);
-            LoadRef(op->B);
-            Address(op[1].A);
-            CallFastPath(nameof(FastPaths.NextPair));
-            Emit(OpCodes.Brtrue, Entry(index + 2));
+            IlExpression hasPair = Fast(nameof(FastPaths.NextPair), Machine, Ref(op->B), Address(op[1].A));
+            Branch(hasPair, OpCodes.Brtrue, Entry(index + 2));
         }
         WriteCase(seen, Seen.List | Seen.Iterator, otherwise =>
         {
             Label hasNone = NewLabel();
             Require<IteratorObject>(op->B, otherwise);
-            Load(_object);
-            Call(typeof(IteratorObject), nameof(IteratorObject.TakePlain));
-            SetResult(op->A, hasNone);
+            SetResult(
+                op->A,
+                IlExpression.Call(typeof(IteratorObject), nameof(IteratorObject.TakePlain), _object),
+                hasNone
+            );
             Go(Entry(index + 1));
             Mark(hasNone);
-            Load(Argument.Machine);
-            Load(_object);
-            CallFastPath(nameof(FastPaths.TryEnd));
-            Emit(OpCodes.Brtrue, ended);
+            Branch(Fast(nameof(FastPaths.TryEnd), Machine, _object), OpCodes.Brtrue, ended);
         });
         if (seen.HasFlag(Seen.Other))
-        {
-            Load(Argument.Machine);
-            Load(op);
-            Pointer(0);
-            CallStep(nameof(CompiledSteps.PerformNext));
-            ContinueIfDone(index);
-        }
+            ContinueIf(Step(nameof(CompiledSteps.PerformNext), Machine, op, Pointer(0)), index);
         else
             WriteOtherwise(index, seen.HasFlag(Seen.Iterator) ? Seen.Other : seen);
         Mark(ended);
@@ -239,17 +179,14 @@ internal sealed unsafe partial class BodyCompiler
     private void WriteNextOfList(int index, Op* op, Label otherwise)
     {
         RequireIterator(op->B, IteratorKind.List, otherwise);
-        Load(_object);
-        LocateField<IteratorObject>(nameof(IteratorObject.Source));
-        Load(_place, ValueRef);
-        Store(_other, otherwise);
-        RequireType(_other, typeof(ListObject), otherwise);
-        Load(_object, Field<IteratorObject>(nameof(IteratorObject.Position)));
-        Store(_x);
-        LoadLength(_other);
-        Store(_y);
+        Assign(_place, _object.AddressOf<IteratorObject>(nameof(IteratorObject.Source)));
+        Assign(_other, PlaceRef, otherwise);
+        Require(HasType(_other, typeof(ListObject)), otherwise);
+        IlVariable position = OfIterator(nameof(IteratorObject.Position));
+        Assign(_x, position);
+        Assign(_y, LengthOf(_other).ToInt64());
         LocateWithinLength(_other, otherwise);
-        AddToIterator(nameof(IteratorObject.Position), () => Load(1L));
+        Assign(position, position + 1L);
         SetFromPlace(op->A);
         Go(Entry(index + 1));
     }
@@ -257,31 +194,20 @@ internal sealed unsafe partial class BodyCompiler
     private void WriteNextOfRange(int index, Op* op, Label ended, Label otherwise)
     {
         RequireIterator(op->B, IteratorKind.Range, otherwise);
-        Load(_object, Field<IteratorObject>(nameof(IteratorObject.Expected)));
-        Load(0L);
-        Emit(OpCodes.Ble, ended);
-        AddToIterator(nameof(IteratorObject.Expected), () => Load(-1L));
-        SetNumber(op->A, Integer, () => Load(_object, Field<IteratorObject>(nameof(IteratorObject.Position))));
-        AddToIterator(nameof(IteratorObject.Position), () =>
-            Load(_object, Field<IteratorObject>(nameof(IteratorObject.Step)))
-        );
+        IlVariable left = OfIterator(nameof(IteratorObject.Expected));
+        IlVariable position = OfIterator(nameof(IteratorObject.Position));
+        Branch(left, OpCodes.Ble, 0L, ended);
+        Assign(left, left + -1L);
+        SetRegister(op->A, Integer, position);
+        Assign(position, position + OfIterator(nameof(IteratorObject.Step)));
         Go(Entry(index + 1));
     }
 
     private void RequireIterator(int register, IteratorKind kind, Label otherwise)
     {
         Require<IteratorObject>(register, otherwise);
-        Load(_object, Field<IteratorObject>(nameof(IteratorObject.Kind)));
-        Load((int)kind);
-        Emit(OpCodes.Bne_Un, otherwise);
+        RequireEqual(OfIterator(nameof(IteratorObject.Kind)), (int)kind, otherwise);
     }
 
-    private void AddToIterator(string field, Action loadAmount)
-    {
-        Load(_object);
-        Load(_object, Field<IteratorObject>(field));
-        loadAmount();
-        Emit(OpCodes.Add);
-        _il.Emit(OpCodes.Stfld, Field<IteratorObject>(field));
-    }
+    private IlVariable OfIterator(string field) => _object.Field<IteratorObject>(field);
 }

@@ -1,5 +1,6 @@
 using System.Reflection.Emit;
 using Iridium.Vm.Isa;
+using Iridium.Vm.Jit;
 
 namespace Iridium.Vm.Values;
 
@@ -15,38 +16,32 @@ internal sealed unsafe partial class BodyCompiler
                 Move(op->A, op->B);
                 break;
             case Opcode.Const when op->B == (byte)Opcode.Const:
-                Locate(nameof(ValueMachine.Constants), op->D);
+                Locate(OfMachine(nameof(ValueMachine.Constants)), op->D);
                 SetFromPlace(op->A);
                 break;
             case Opcode.Const or Opcode.Int:
-                SetRegister(
-                    op->A,
-                    () =>
-                        Load(
-                            op->B switch
-                            {
-                                Special.Float => Float,
-                                Special.Boolean => Boolean,
-                                Special.None => None,
-                                _ => Integer,
-                            }
-                        ),
-                    () => Load(*(long*)&op->D)
-                );
+                Type tag = op->B switch
+                {
+                    Special.Float => Float,
+                    Special.Boolean => Boolean,
+                    Special.None => None,
+                    _ => Integer,
+                };
+                SetRegister(op->A, tag, *(long*)&op->D);
                 break;
             case Opcode.Unbind:
-                SetObject(op->A, () => Emit(OpCodes.Ldnull));
+                SetObject(op->A, Null);
                 break;
             case Opcode.Getglobal:
                 WriteGetGlobal(op);
                 break;
             case Opcode.Setglobal:
-                Locate(nameof(ValueMachine.Globals), op->D);
+                Locate(OfMachine(nameof(ValueMachine.Globals)), op->D);
                 CopyToPlace(op->A);
                 break;
             case Opcode.Getcell:
                 LocateCell(op->B);
-                JumpIfPlaceIsUnbound(_fallback);
+                Require(PlaceRef, _fallback);
                 SetFromPlace(op->A);
                 break;
             case Opcode.Setcell:
@@ -54,14 +49,12 @@ internal sealed unsafe partial class BodyCompiler
                 CopyToPlace(op->B);
                 break;
             case Opcode.Check:
-                LoadRef(op->A);
-                Store(_object, _fallback);
-                RequireType(_object, typeof(GrowingString), _fallback, isWanted: false);
+                Assign(_object, Ref(op->A), _fallback);
+                Branch(HasType(_object, typeof(GrowingString)), OpCodes.Brtrue, _fallback);
                 break;
             case Opcode.Prelude:
-                LoadCache(op);
-                LocateField<InlineCache>(nameof(InlineCache.Member));
-                JumpIfPlaceIsUnbound(_fallback);
+                Assign(_place, CacheOf(op).AddressOf<InlineCache>(nameof(InlineCache.Member)));
+                Require(PlaceRef, _fallback);
                 SetFromPlace(op->A);
                 break;
             default:
@@ -72,31 +65,23 @@ internal sealed unsafe partial class BodyCompiler
 
     private void WriteGetGlobal(Op* op)
     {
-        Locate(nameof(ValueMachine.Globals), op->D);
+        Locate(OfMachine(nameof(ValueMachine.Globals)), op->D);
         if (_body.Program.BuiltIns[op->D].IsBound)
         {
             Label found = NewLabel();
-            Load(_place, ValueRef);
-            Emit(OpCodes.Brtrue, found);
-            Locate(nameof(ValueMachine.BuiltIns), op->D);
+            Branch(PlaceRef, OpCodes.Brtrue, found);
+            Locate(OfMachine(nameof(ValueMachine.BuiltIns)), op->D);
             Mark(found);
         }
         else
-            JumpIfPlaceIsUnbound(_fallback);
+            Require(PlaceRef, _fallback);
         SetFromPlace(op->A);
     }
 
     private void LocateCell(int register)
     {
         Require<CellObject>(register, _fallback);
-        Load(_object);
-        LocateField<CellObject>(nameof(CellObject.Content));
-    }
-
-    private void LocateField<T>(string name)
-    {
-        _il.Emit(OpCodes.Ldflda, Field<T>(name));
-        Store(_place);
+        Assign(_place, _object.AddressOf<CellObject>(nameof(CellObject.Content)));
     }
 
     /// <summary>Emits the fast path of an instruction that has one for all operands.</summary>
@@ -109,98 +94,51 @@ internal sealed unsafe partial class BodyCompiler
         switch (op->Plain)
         {
             case Opcode.List when op->E != 0:
-                return Attempt(otherwise =>
-                {
-                    Load(Argument.Machine);
-                    LoadValue(op[op->E].B);
-                    SetCreated(nameof(FastPaths.NewListFor), otherwise);
-                });
+                return AttemptToCreate(Fast(nameof(FastPaths.NewListFor), Machine, ValueIn(op[op->E].B)));
             case Opcode.Tuple when op->D is > 0 and <= FastPaths.FreeItems:
+                SetCreated(Fast(nameof(FastPaths.NewTuple), Machine, Address(op->B), op->D), _fallback);
+                return true;
             case Opcode.List when op->D <= FastPaths.FreeItems:
-                Load(Argument.Machine);
-                Address(op->B);
-                Load(op->D);
-                SetCreated(
-                    op->Plain == Opcode.Tuple ? nameof(FastPaths.NewTuple) : nameof(FastPaths.NewList),
-                    _fallback
-                );
+                SetCreated(Fast(nameof(FastPaths.NewList), Machine, Address(op->B), op->D), _fallback);
                 return true;
             case Opcode.Cell:
-                Load(Argument.Machine);
-                LoadValue(op->A);
-                SetCreated(nameof(FastPaths.NewCell), _fallback);
+                SetCreated(Fast(nameof(FastPaths.NewCell), Machine, ValueIn(op->A)), _fallback);
                 return true;
             case Opcode.Iter when op->C == 0:
-                return Attempt(otherwise =>
-                {
-                    Load(Argument.Machine);
-                    LoadValue(op->B);
-                    Load(op->E);
-                    SetCreated(nameof(FastPaths.Iterate), otherwise);
-                });
+                return AttemptToCreate(Fast(nameof(FastPaths.Iterate), Machine, ValueIn(op->B), op->E));
             case Opcode.Format when op->D == 0 && op->C == Op.NoRegister:
-                return Attempt(otherwise =>
-                {
-                    Load(Argument.Machine);
-                    LoadValue(op->B);
-                    Call(typeof(Strings), nameof(Strings.StringWithoutRecount));
-                    Store(_object, otherwise);
-                    SetObject(op->A, () => Load(_object));
-                });
+                return AttemptToCreate(
+                    IlExpression.Call(typeof(Strings), nameof(Strings.StringWithoutRecount), Machine, ValueIn(op->B))
+                );
             case Opcode.Unpack when op->D <= FastPaths.FreeItems:
                 return Attempt(otherwise => WriteUnpack(op, otherwise));
             case Opcode.Append:
                 return Attempt(otherwise => WriteAppend(op->A, op->B, otherwise));
             case Opcode.Setattr:
-                return Attempt(otherwise =>
-                {
-                    LoadCache(op);
-                    LoadRef(op->A);
-                    LoadValue(op->B);
-                    Require(nameof(FastPaths.SetAttribute), otherwise);
-                });
-            case Opcode.Setadd or Opcode.Dictset:
-                return Attempt(otherwise =>
-                {
-                    Load(Argument.Machine);
-                    LoadRef(op->A);
-                    Address(op->B);
-                    if (op->Plain == Opcode.Dictset)
-                        Address(op->C);
-                    Require(
-                        op->Plain == Opcode.Dictset ? nameof(FastPaths.AddToDict) : nameof(FastPaths.AddToSet),
-                        otherwise
-                    );
-                });
+                return AttemptCall(nameof(FastPaths.SetAttribute), CacheOf(op), Ref(op->A), ValueIn(op->B));
+            case Opcode.Setadd:
+                return AttemptCall(nameof(FastPaths.AddToSet), Machine, Ref(op->A), Address(op->B));
+            case Opcode.Dictset:
+                return AttemptCall(nameof(FastPaths.AddToDict), Machine, Ref(op->A), Address(op->B), Address(op->C));
             case Opcode.Neg:
-                return Attempt(otherwise =>
-                {
-                    Address(op->A);
-                    Address(op->B);
-                    Require(nameof(FastPaths.Negate), otherwise);
-                });
+                return AttemptCall(nameof(FastPaths.Negate), Address(op->A), Address(op->B));
             case Opcode.Slice when _body.Tiering!.CodeAt(index) == Special.SliceItem:
-                return Attempt(
-                    otherwise =>
-                    {
-                        Load(Argument.Machine);
-                        LoadValue(op[1].B);
-                        Address(op->B);
-                        CallFastPath(nameof(FastPaths.SliceItem));
-                        SetResult(op[1].A, otherwise);
-                    },
-                    instructions: 2
-                );
+                IlExpression part = Fast(nameof(FastPaths.SliceItem), Machine, ValueIn(op[1].B), Address(op->B));
+                return Attempt(otherwise => SetResult(op[1].A, part, otherwise), instructions: 2);
             default:
                 return false;
         }
 
-        void SetCreated(string fastPath, Label otherwise)
+        void SetCreated(IlExpression item, Label ifNull)
         {
-            CallFastPath(fastPath);
-            Store(_object, otherwise);
-            SetObject(op->A, () => Load(_object));
+            Assign(_object, item, ifNull);
+            SetObject(op->A, _object);
         }
+
+        bool AttemptToCreate(IlExpression item) => Attempt(otherwise => SetCreated(item, otherwise));
+
+        bool AttemptCall(string fastPath, params IlExpression[] arguments) =>
+            Attempt(otherwise => Require(Fast(fastPath, arguments), otherwise));
 
         bool Attempt(Action<Label> write, int instructions = 1)
         {
@@ -212,19 +150,9 @@ internal sealed unsafe partial class BodyCompiler
         }
     }
 
-    private void Require(string fastPath, Label otherwise)
-    {
-        CallFastPath(fastPath);
-        Emit(OpCodes.Brfalse, otherwise);
-    }
-
     private void WriteUnpack(Op* op, Label otherwise)
     {
-        Load(Argument.Machine);
-        LoadRef(op->B);
-        Load(op->D);
-        CallFastPath(nameof(FastPaths.ItemsToUnpack));
-        Store(_place, otherwise);
+        Assign(_place, Fast(nameof(FastPaths.ItemsToUnpack), Machine, Ref(op->B), op->D), otherwise);
         for (int offset = 0; offset < op->D * Op.Bytes; offset += Op.Bytes)
             SetFromPlace(op->A + offset, offset);
     }
@@ -232,9 +160,6 @@ internal sealed unsafe partial class BodyCompiler
     private void WriteAppend(int list, int item, Label otherwise)
     {
         Require<ListObject>(list, otherwise);
-        Load(Argument.Machine);
-        Load(_object);
-        Address(item);
-        Require(nameof(FastPaths.TryAppend), otherwise);
+        Require(Fast(nameof(FastPaths.TryAppend), Machine, _object, Address(item)), otherwise);
     }
 }

@@ -1,25 +1,27 @@
-using System.Collections.Concurrent;
 using System.Reflection;
 using System.Reflection.Emit;
+using Iridium.Vm.Jit;
 
 namespace Iridium.Vm.Values;
 
 /// <remarks>The IL for single steps. A register is a byte offset into the locals, as in <see cref="Op"/>.</remarks>
 internal sealed unsafe partial class BodyCompiler
 {
-    private const BindingFlags Any =
-        BindingFlags.Static | BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
-
     /// <summary>Must match the layout of <c>Value</c>, whose bits follow an 8-byte reference.</summary>
     private const int BitsOffset = 8;
 
-    private static readonly ConcurrentDictionary<(Type, string), MemberInfo> Members = [];
-    private static readonly FieldInfo Budget = Field<ValueMachine>(nameof(ValueMachine.Budget));
-    private static readonly FieldInfo ValueRef = Field<Value>(nameof(Value.Ref)),
-        ValueBits = Field<Value>(nameof(Value.Bits));
-    private static readonly FieldInfo ShapeOfObject = Field<HeapObject>(nameof(HeapObject.Shape));
+    // The arguments of the method: the CompiledBody, and then those of BodyCode.
+    private static readonly IlExpression Owner = IlVariable.Argument(0);
+    private static readonly IlExpression Machine = IlVariable.Argument(1);
+    private static readonly IlExpression Callee = IlVariable.Argument(2);
+    private static readonly IlExpression Arguments = IlVariable.Argument(3);
+    private static readonly IlExpression CallSite = IlVariable.Argument(4);
+    private static readonly IlExpression EntryCode = IlVariable.Argument(5);
+
+    private static readonly IlVariable Budget = OfMachine(nameof(ValueMachine.Budget));
+    private static readonly IlExpression Null = new(il => il.Emit(OpCodes.Ldnull));
     private static readonly ConstructorInfo NewValue = typeof(Value).GetConstructor(
-        Any,
+        BindingFlags.Instance | BindingFlags.NonPublic,
         [typeof(object), typeof(long)]
     )!;
 
@@ -29,145 +31,66 @@ internal sealed unsafe partial class BodyCompiler
         Boolean = (Type)Value.BooleanTag,
         None = (Type)Value.NoneTag;
 
-    private static MemberInfo Member(Type type, string name) =>
-        Members.GetOrAdd((type, name), static key => key.Item1.GetMember(key.Item2, Any).Single());
+    private IlExpression ValueRef => _value.Field<Value>(nameof(Value.Ref));
 
-    private static FieldInfo Field<T>(string name) => (FieldInfo)Member(typeof(T), name);
+    private IlExpression ValueBits => _value.Field<Value>(nameof(Value.Bits));
 
-    private Label NewLabel() => _il.DefineLabel();
+    private IlExpression PlaceRef => _place.Field<Value>(nameof(Value.Ref));
 
-    private void Mark(Label label) => _il.MarkLabel(label);
+    private IlExpression ShapeOfObject => _object.Field<HeapObject>(nameof(HeapObject.Shape));
 
-    private void Go(Label label) => _il.Emit(OpCodes.Br, label);
+    private static IlVariable OfMachine(string field) => Machine.Field<ValueMachine>(field);
 
-    private void Emit(OpCode code) => _il.Emit(code);
+    private static IlExpression Step(string method, params IlExpression[] arguments) =>
+        IlExpression.Call(typeof(CompiledSteps), method, arguments);
 
-    private void Emit(OpCode branch, Label label) => _il.Emit(branch, label);
+    private static IlExpression Fast(string method, params IlExpression[] arguments) =>
+        IlExpression.Call(typeof(FastPaths), method, arguments);
 
-    private void Call(Type type, string method) => _il.Emit(OpCodes.Call, (MethodInfo)Member(type, method));
-
-    private void CallStep(string method) => Call(typeof(CompiledSteps), method);
-
-    private void CallFastPath(string method) => Call(typeof(FastPaths), method);
-
-    private void Load(int number) => _il.Emit(OpCodes.Ldc_I4, number);
-
-    private void Load(long number) => _il.Emit(OpCodes.Ldc_I8, number);
-
-    private void Load(Op* op)
+    /// <summary>Assigns an object, and jumps if it is null.</summary>
+    private void Assign(IlVariable local, IlExpression value, Label ifNull)
     {
-        Load((long)op);
-        Emit(OpCodes.Conv_U);
+        Assign(local, value);
+        Require(local, ifNull);
     }
 
-    private void Load(Type tag)
-    {
-        _il.Emit(OpCodes.Ldtoken, tag);
-        Call(typeof(Type), nameof(Type.GetTypeFromHandle));
-    }
+    private IlExpression Address(int register) => _locals.Offset(register);
 
-    private void Load(Argument argument) => _il.Emit(OpCodes.Ldarg_S, (byte)argument);
+    private IlExpression Pointer(int register) => Address(register).Apply(OpCodes.Conv_U);
 
-    private void Load(LocalBuilder local) => _il.Emit(OpCodes.Ldloc, local);
+    private IlVariable Ref(int register) => RefAt(_locals, register);
 
-    private void Load(FieldInfo field) => _il.Emit(OpCodes.Ldfld, field);
+    private IlVariable Bits(int register) => BitsAt(_locals, register);
 
-    private void Load(Argument argument, FieldInfo field)
-    {
-        Load(argument);
-        Load(field);
-    }
+    private IlVariable FloatBits(int register) => IlVariable.At(Address(register + BitsOffset), sizeof(double));
 
-    private void Load(LocalBuilder local, FieldInfo field)
-    {
-        Load(local);
-        Load(field);
-    }
+    private IlExpression ValueIn(int register) => Address(register).Then(il => il.Emit(OpCodes.Ldobj, typeof(Value)));
 
-    private void Store(LocalBuilder local) => _il.Emit(OpCodes.Stloc, local);
+    private static IlVariable RefAt(IlExpression values, int offset) =>
+        IlVariable.At(values.Offset(offset), OpCodes.Ldind_Ref, OpCodes.Stind_Ref);
 
-    /// <summary>Stores the object on the IL stack, and jumps if it is null.</summary>
-    private void Store(LocalBuilder local, Label ifNull)
-    {
-        Store(local);
-        Load(local);
-        Emit(OpCodes.Brfalse, ifNull);
-    }
-
-    private void AddOffset(int bytes)
-    {
-        if (bytes == 0)
-            return;
-        Load(bytes);
-        Emit(OpCodes.Add);
-    }
-
-    private void Address(int register)
-    {
-        _il.Emit(OpCodes.Ldloca, _locals);
-        AddOffset(register);
-    }
-
-    private void Pointer(int register)
-    {
-        Address(register);
-        Emit(OpCodes.Conv_U);
-    }
-
-    private void LoadRef(int register)
-    {
-        Address(register);
-        Emit(OpCodes.Ldind_Ref);
-    }
-
-    private void LoadBits(int register)
-    {
-        Address(register + BitsOffset);
-        Emit(OpCodes.Ldind_I8);
-    }
-
-    private void LoadValue(int register)
-    {
-        Address(register);
-        _il.Emit(OpCodes.Ldobj, typeof(Value));
-    }
+    private static IlVariable BitsAt(IlExpression values, int offset) =>
+        IlVariable.At(values.Offset(offset + BitsOffset), OpCodes.Ldind_I8, OpCodes.Stind_I8);
 
     /// <remarks>
     /// The halves are always stored and loaded separately, because a processor cannot forward two stores to one wider
     /// load.
     /// </remarks>
-    private void SetRegister(int register, Action loadRef, Action loadBits, OpCode? storeBits = null)
+    private void SetRegister(int register, IlExpression reference, IlExpression bits, bool isFloat = false)
     {
-        Address(register + BitsOffset);
-        loadBits();
-        Emit(storeBits ?? OpCodes.Stind_I8);
-        Address(register);
-        loadRef();
-        Emit(OpCodes.Stind_Ref);
+        Assign(isFloat ? FloatBits(register) : Bits(register), bits);
+        Assign(Ref(register), reference);
     }
 
-    private void Move(int to, int from) => SetRegister(to, () => LoadRef(from), () => LoadBits(from));
+    private void Move(int to, int from) => SetRegister(to, Ref(from), Bits(from));
 
-    private void SetNumber(int register, Type tag, Action loadBits) =>
-        SetRegister(register, () => Load(tag), loadBits, tag == Float ? OpCodes.Stind_R8 : null);
+    private void SetObject(int register, IlExpression item) => SetRegister(register, item, 0L);
 
-    private void SetObject(int register, Action load) => SetRegister(register, load, () => Load(0L));
-
-    private void SetFromValue(int register) =>
-        SetRegister(register, () => Load(_value, ValueRef), () => Load(_value, ValueBits));
+    private void SetFromValue(int register) => SetRegister(register, ValueRef, ValueBits);
 
     /// <summary>Copies the value at an offset from <see cref="_place"/> to a register.</summary>
-    private void SetFromPlace(int register, int offset = 0)
-    {
-        SetRegister(register, () => Part(offset, OpCodes.Ldind_Ref), () => Part(offset + BitsOffset, OpCodes.Ldind_I8));
-
-        void Part(int bytes, OpCode load)
-        {
-            Load(_place);
-            AddOffset(bytes);
-            Emit(load);
-        }
-    }
+    private void SetFromPlace(int register, int offset = 0) =>
+        SetRegister(register, RefAt(_place, offset), BitsAt(_place, offset));
 
     /// <summary>
     /// Copies a register to an offset from <see cref="_place"/>, as <see cref="FastPaths.Copy"/> does.
@@ -175,107 +98,56 @@ internal sealed unsafe partial class BodyCompiler
     private void CopyToPlace(int register, int offset = 0)
     {
         Label isSame = NewLabel();
-        Target(BitsOffset);
-        LoadBits(register);
-        Emit(OpCodes.Stind_I8);
-        Target(0);
-        Emit(OpCodes.Ldind_Ref);
-        LoadRef(register);
-        Emit(OpCodes.Beq, isSame);
-        Target(0);
-        LoadRef(register);
-        Emit(OpCodes.Stind_Ref);
+        Assign(BitsAt(_place, offset), Bits(register));
+        Branch(RefAt(_place, offset), OpCodes.Beq, Ref(register), isSame);
+        Assign(RefAt(_place, offset), Ref(register));
         Mark(isSame);
-
-        void Target(int part)
-        {
-            Load(_place);
-            AddOffset(offset + part);
-        }
     }
 
     /// <summary>Stores the result of a fast path in a register, and jumps if it is unbound.</summary>
-    private void SetResult(int register, Label ifUnbound)
+    private void SetResult(int register, IlExpression result, Label ifUnbound)
     {
-        Store(_value);
-        Load(_value, ValueRef);
-        Emit(OpCodes.Brfalse, ifUnbound);
+        Assign(_value, result);
+        Require(ValueRef, ifUnbound);
         SetFromValue(register);
     }
 
-    /// <summary>Points <see cref="_place"/> at an element of the array on the IL stack.</summary>
-    private void Locate(Action loadIndex)
-    {
-        loadIndex();
-        Emit(OpCodes.Conv_I4);
-        _il.Emit(OpCodes.Ldelema, typeof(Value));
-        Store(_place);
-    }
+    /// <summary>Points <see cref="_place"/> at an element of an array.</summary>
+    private void Locate(IlExpression array, IlExpression index) =>
+        Assign(_place, array.Then(index.ToInt32().Emit).Then(il => il.Emit(OpCodes.Ldelema, typeof(Value))));
 
-    private void Locate(string arrayOfMachine, int index)
-    {
-        Load(Argument.Machine, Field<ValueMachine>(arrayOfMachine));
-        Locate(() => Load(index));
-    }
+    /// <summary>Jumps if a value is false, zero or null.</summary>
+    private void Require(IlExpression value, Label otherwise) => Branch(value, OpCodes.Brfalse, otherwise);
 
-    private void JumpIfPlaceIsUnbound(Label label)
-    {
-        Load(_place, ValueRef);
-        Emit(OpCodes.Brfalse, label);
-    }
+    private void RequireEqual(IlExpression left, IlExpression right, Label otherwise) =>
+        Branch(left, OpCodes.Bne_Un, right, otherwise);
 
-    private void RequireTag(int register, Type tag, Label otherwise)
-    {
-        LoadRef(register);
-        Load(tag);
-        Emit(OpCodes.Bne_Un, otherwise);
-    }
+    private void RequireTag(int register, Type tag, Label otherwise) => RequireEqual(Ref(register), tag, otherwise);
 
-    /// <summary>Jumps unless the object in a local has exactly the given type. The object must not be null.</summary>
-    private void RequireType(LocalBuilder local, Type type, Label otherwise, bool isWanted = true)
-    {
-        Load(local);
-        Call(typeof(object), nameof(GetType));
-        Load(type);
-        Call(typeof(Type), "op_Equality");
-        Emit(isWanted ? OpCodes.Brfalse : OpCodes.Brtrue, otherwise);
-    }
+    /// <summary>Whether an object has exactly the given type. It must not be null.</summary>
+    private static IlExpression HasType(IlExpression item, Type type) =>
+        IlExpression.Call(typeof(Type), "op_Equality", IlExpression.Call(typeof(object), nameof(GetType), item), type);
 
     /// <summary>Loads a register into <see cref="_object"/>, and jumps unless it has exactly the given type.</summary>
     private void Require<T>(int register, Label otherwise)
     {
-        LoadRef(register);
-        Store(_object, otherwise);
-        RequireType(_object, typeof(T), otherwise);
+        Assign(_object, Ref(register), otherwise);
+        Require(HasType(_object, typeof(T)), otherwise);
     }
 
-    /// <summary>Jumps unless <see cref="_object"/> has the shape that is in a field of the machine.</summary>
-    private void RequireShape(string shape, Label otherwise)
+    /// <summary>Like <see cref="Require{T}"/>, for a list that is not an instance of a subclass.</summary>
+    private void RequirePlainList(int register, Label otherwise)
     {
-        Load(_object, ShapeOfObject);
-        Load(Argument.Machine, Field<ValueMachine>(shape));
-        Emit(OpCodes.Bne_Un, otherwise);
+        Require<ListObject>(register, otherwise);
+        RequireEqual(ShapeOfObject, OfMachine(nameof(ValueMachine.ListShape)), otherwise);
     }
 
-    /// <summary>Loads the first inline cache of an instruction.</summary>
-    private void LoadCache(Op* op)
-    {
-        Load(Argument.Machine, Field<ValueMachine>(nameof(ValueMachine.Caches)));
-        Element(op->E >> InlineCache.PageBits);
-        Element(op->E & ((1 << InlineCache.PageBits) - 1));
+    /// <summary>Returns the first inline cache of an instruction.</summary>
+    private static IlExpression CacheOf(Op* op) =>
+        OfMachine(nameof(ValueMachine.Caches))
+            .Apply(OpCodes.Ldelem_Ref, op->E >> InlineCache.PageBits)
+            .Apply(OpCodes.Ldelem_Ref, op->E & ((1 << InlineCache.PageBits) - 1));
 
-        void Element(int index)
-        {
-            Load(index);
-            Emit(OpCodes.Ldelem_Ref);
-        }
-    }
-
-    private void ReturnUnbound(long bits)
-    {
-        Emit(OpCodes.Ldnull);
-        Load(bits);
-        _il.Emit(OpCodes.Newobj, NewValue);
-        Emit(OpCodes.Ret);
-    }
+    private void ReturnUnbound(IlExpression bits) =>
+        Return(Null.Then(bits.Emit).Then(il => il.Emit(OpCodes.Newobj, NewValue)));
 }

@@ -1,5 +1,6 @@
 using System.Reflection.Emit;
 using Iridium.Vm.Isa;
+using Iridium.Vm.Jit;
 
 namespace Iridium.Vm.Values;
 
@@ -28,20 +29,28 @@ internal sealed unsafe partial class BodyCompiler
             Go(decline);
             return;
         }
-        LoadFrameSize();
-        Load(Argument.Call);
-        Load(Argument.Callee);
-        CallStep(nameof(CompiledSteps.TryPushGenerator));
-        Store(_depth, decline);
+        Assign(
+            _depth,
+            Step(
+                nameof(CompiledSteps.TryPushGenerator),
+                Machine,
+                Pointer(0),
+                EntryCode,
+                _body.Registers,
+                CallSite,
+                Callee
+            ),
+            decline
+        );
         LocateSavedRegisters();
         (Label isNew, Label elsewhere) = (NewLabel(), NewLabel());
-        Load(Argument.Callee, Field<GeneratorObject>(nameof(GeneratorObject.HasStarted)));
-        Emit(OpCodes.Brfalse, isNew);
+        IlVariable hasStarted = Callee.Field<GeneratorObject>(nameof(GeneratorObject.HasStarted));
+        Require(hasStarted, isNew);
         foreach (int index in Enumerable.Range(0, _feedback.Length).Where(IsSuspensionPoint).Take(MaxResumptions))
         {
             Label other = NewLabel();
             LoadSavedRegisters(index, other);
-            SetNumber(_body.Start[index].A, None, () => Load(0L));
+            SetObject(_body.Start[index].A, None);
             // DELEGATE is executed again for each item.
             Begin(_body.Start[index].Plain == Opcode.Yield ? index + 1 : index);
             Mark(other);
@@ -49,19 +58,11 @@ internal sealed unsafe partial class BodyCompiler
         Go(elsewhere);
         Mark(isNew);
         LoadSavedRegisters(0, elsewhere);
-        Load(Argument.Callee);
-        Load(1);
-        _il.Emit(OpCodes.Stfld, Field<GeneratorObject>(nameof(GeneratorObject.HasStarted)));
+        Assign(hasStarted, 1);
         Begin(0);
         Mark(elsewhere);
-        Load(Argument.Machine);
-        Load(Argument.Callee);
-        CallStep(nameof(CompiledSteps.LoadGenerator));
-        Store(_at);
-        Load(Argument.Machine, Budget);
-        Load(Argument.Machine, Field<ValueMachine>(nameof(ValueMachine.Next)));
-        Emit(OpCodes.Conv_U8);
-        Emit(OpCodes.Ble, _suspend);
+        Assign(_at, Step(nameof(CompiledSteps.LoadGenerator), Machine, Callee));
+        Branch(Budget, OpCodes.Ble, OfMachine(nameof(ValueMachine.Next)).ToUInt64(), _suspend);
         Go(_dispatch);
     }
 
@@ -76,18 +77,15 @@ internal sealed unsafe partial class BodyCompiler
 
     private void LocateSavedRegisters()
     {
-        Load(Argument.Callee, Field<GeneratorObject>(nameof(GeneratorObject.Registers)));
+        IlExpression registers = Callee.Field<GeneratorObject>(nameof(GeneratorObject.Registers));
         // The bounds check of the last register covers all.
-        Emit(OpCodes.Dup);
-        Locate(() => Load(_body.Registers - 1));
-        Locate(() => Load(0));
+        Locate(registers, _body.Registers - 1);
+        Locate(registers, 0);
     }
 
     private void LoadSavedRegisters(int index, Label ifElsewhere)
     {
-        Load(Argument.Callee, Field<GeneratorObject>(nameof(GeneratorObject.Instruction)));
-        Load(index);
-        Emit(OpCodes.Bne_Un, ifElsewhere);
+        RequireEqual(Callee.Field<GeneratorObject>(nameof(GeneratorObject.Instruction)), index, ifElsewhere);
         foreach (int register in KeptRegisters(index))
             SetFromPlace(register, register);
     }
@@ -96,13 +94,9 @@ internal sealed unsafe partial class BodyCompiler
     {
         Require<GeneratorObject>(register, otherwise);
         if (kind == ReturnKind.Store)
-        {
-            Load(_object);
-            Require(nameof(FastPaths.IsResumedByNext), otherwise);
-        }
-        Load(_object, Field<GeneratorObject>(nameof(GeneratorObject.Body)));
-        Load(Field<FunctionBody>(nameof(FunctionBody.ResumeCode)));
-        Store(_other, otherwise);
+            Require(Fast(nameof(FastPaths.IsResumedByNext), _object), otherwise);
+        IlExpression body = _object.Field<GeneratorObject>(nameof(GeneratorObject.Body));
+        Assign(_other, body.Field<FunctionBody>(nameof(FunctionBody.ResumeCode)), otherwise);
         WriteDirectCall(index, 0, DirectCall.Of(kind, 0, _body.Registers), ifExhausted);
     }
 
@@ -112,16 +106,12 @@ internal sealed unsafe partial class BodyCompiler
         if (TryReserveDirectYield(index))
         {
             JumpUnlessDirectYield(indirect);
-            LoadValue(op->B);
-            Store(_value);
-            Load(_value, ValueRef);
-            Emit(OpCodes.Brfalse, indirect);
+            Assign(_value, ValueIn(op->B));
+            Require(ValueRef, indirect);
             WriteDirectYield(index);
         }
         Mark(indirect);
-        Load(Argument.Machine);
-        Load(op);
-        CallStep(nameof(CompiledSteps.PerformYield));
+        Step(nameof(CompiledSteps.PerformYield), Machine, op).Emit(Il);
         Go(_continue);
     }
 
@@ -154,11 +144,8 @@ internal sealed unsafe partial class BodyCompiler
     private void JumpUnlessDirectYield(Label label)
     {
         JumpUnlessDirect(label);
-        if (_body.Code.Handlers.Length == 0)
-            return;
-        Load(Argument.Machine);
-        CallStep(nameof(CompiledSteps.IsHandling));
-        Emit(OpCodes.Brtrue, label);
+        if (_body.Code.Handlers.Length > 0)
+            Branch(Step(nameof(CompiledSteps.IsHandling), Machine), OpCodes.Brtrue, label);
     }
 
     /// <summary>
@@ -169,13 +156,7 @@ internal sealed unsafe partial class BodyCompiler
         LocateSavedRegisters();
         foreach (int register in KeptRegisters(index))
             CopyToPlace(register, register);
-        Load(Argument.Machine);
-        Load(_depth);
-        Load(Argument.Callee);
-        Load(_body.Start + index);
-        Load(index);
-        CallStep(nameof(CompiledSteps.PopGenerator));
-        Load(_value);
-        Emit(OpCodes.Ret);
+        Step(nameof(CompiledSteps.PopGenerator), Machine, _depth, Callee, _body.Start + index, index).Emit(Il);
+        Return(_value);
     }
 }

@@ -1,5 +1,6 @@
 using System.Reflection.Emit;
 using Iridium.Vm.Isa;
+using Iridium.Vm.Jit;
 
 namespace Iridium.Vm.Values;
 
@@ -25,9 +26,7 @@ internal sealed unsafe partial class BodyCompiler
         if (op->Plain == Opcode.Pow && constant == 2)
             WriteCase(seen, Seen.Integers | Seen.Mixed, otherwise =>
             {
-                Address(op->A);
-                Address(op->B);
-                Require(nameof(FastPaths.Square), otherwise);
+                Require(Fast(nameof(FastPaths.Square), Address(op->A), Address(op->B)), otherwise);
                 Go(Entry(index + 1));
             });
         // x - 0 is not x + 0 for -0.0.
@@ -39,31 +38,17 @@ internal sealed unsafe partial class BodyCompiler
         {
             LoadFloats(op, constant, (seen & floats & ~Seen.Floats) != 0, otherwise);
             if (op->Plain == Opcode.Divv)
-            {
-                Load(_right);
-                _il.Emit(OpCodes.Ldc_R8, 0.0);
-                Emit(OpCodes.Beq, _fallback);
-            }
-            SetNumber(op->A, Float, () => Combine(
-                    _left,
-                    _right,
-                    op->Plain switch
-                    {
-                        Opcode.Subv => OpCodes.Sub,
-                        Opcode.Mulv => OpCodes.Mul,
-                        Opcode.Divv => OpCodes.Div,
-                        _ => OpCodes.Add,
-                    }
-                ));
+                Branch(_right, OpCodes.Beq, 0.0, _fallback);
+            SetRegister(op->A, Float, Combine(_left, op->Plain, _right), isFloat: true);
             Go(Entry(index + 1));
         });
         WriteCase(op->Plain == Opcode.Addv ? seen : 0, Seen.Total, otherwise =>
         {
             Require<RunningTotal>(op->B, otherwise);
-            Load(_object);
-            LoadValue(op->C);
-            Call(typeof(RunningTotal), nameof(RunningTotal.TryAddInline));
-            Emit(OpCodes.Brfalse, otherwise);
+            Require(
+                IlExpression.Call(typeof(RunningTotal), nameof(RunningTotal.TryAddInline), _object, ValueIn(op->C)),
+                otherwise
+            );
             Move(op->A, op->B);
             Go(Entry(index + 1));
         });
@@ -94,49 +79,27 @@ internal sealed unsafe partial class BodyCompiler
             _ => null,
         };
         if (check is not null)
-        {
-            CallIntegers(check);
-            Emit(OpCodes.Brfalse, _fallback);
-        }
-        if (op->Plain is Opcode.Floordiv or Opcode.Mod)
-            CallIntegers(op->Plain == Opcode.Mod ? nameof(Integers.Remainder) : nameof(Integers.FloorDivide));
-        else
-        {
-            Load(_x);
-            Load(_y);
-            if (op->Plain is Opcode.Shlv or Opcode.Shrv)
-                Emit(OpCodes.Conv_I4);
-            Emit(
-                op->Plain switch
-                {
-                    Opcode.Subv => OpCodes.Sub,
-                    Opcode.Mulv => OpCodes.Mul,
-                    Opcode.Shlv => OpCodes.Shl,
-                    Opcode.Shrv => OpCodes.Shr,
-                    Opcode.Andv => OpCodes.And,
-                    Opcode.Orv => OpCodes.Or,
-                    Opcode.Xorv => OpCodes.Xor,
-                    _ => OpCodes.Add,
-                }
-            );
-        }
-        Store(_x);
-        SetNumber(op->A, Integer, () => Load(_x));
-
-        void CallIntegers(string method)
-        {
-            Load(_x);
-            Load(_y);
-            Call(typeof(Integers), method);
-        }
+            Require(IlExpression.Call(typeof(Integers), check, _x, _y), _fallback);
+        Assign(_x, Combine(_x, op->Plain, _y));
+        SetRegister(op->A, Integer, _x);
     }
 
-    private void Combine(LocalBuilder left, LocalBuilder right, OpCode operation)
-    {
-        Load(left);
-        Load(right);
-        Emit(operation);
-    }
+    /// <summary>Applies an operator that the caller has found to suit two integers, or two floats.</summary>
+    private static IlExpression Combine(IlExpression left, Opcode operation, IlExpression right) =>
+        operation switch
+        {
+            Opcode.Subv => left - right,
+            Opcode.Mulv => left * right,
+            Opcode.Divv => left.Apply(OpCodes.Div, right),
+            Opcode.Floordiv => IlExpression.Call(typeof(Integers), nameof(Integers.FloorDivide), left, right),
+            Opcode.Mod => IlExpression.Call(typeof(Integers), nameof(Integers.Remainder), left, right),
+            Opcode.Shlv => left << right.ToInt32(),
+            Opcode.Shrv => left >> right.ToInt32(),
+            Opcode.Andv => left & right,
+            Opcode.Orv => left.Apply(OpCodes.Or, right),
+            Opcode.Xorv => left.Apply(OpCodes.Xor, right),
+            _ => left + right,
+        };
 
     /// <summary>Loads operands b and c into <see cref="_x"/> and <see cref="_y"/>.</summary>
     private void LoadIntegers(Op* op, long? constant, Label otherwise)
@@ -144,47 +107,35 @@ internal sealed unsafe partial class BodyCompiler
         RequireTag(op->B, Integer, otherwise);
         if (constant is null)
             RequireTag(op->C, Integer, otherwise);
-        LoadBits(op->B);
-        Store(_x);
-        if (constant is { } number)
-            Load(number);
-        else
-            LoadBits(op->C);
-        Store(_y);
+        Assign(_x, Bits(op->B));
+        Assign(_y, IntegerIn(op->C, constant));
     }
+
+    /// <param name="constant">What the register is known to hold, or null.</param>
+    private IlExpression IntegerIn(int register, long? constant) =>
+        constant is { } number ? (IlExpression)number : Bits(register);
 
     /// <summary>Loads operands b and c into <see cref="_left"/> and <see cref="_right"/>.</summary>
     private void LoadFloats(Op* op, long? constant, bool acceptsIntegers, Label otherwise)
     {
         LoadFloat(op->B, _left);
         if (constant is > -MaxExact and < MaxExact)
-        {
-            _il.Emit(OpCodes.Ldc_R8, (double)constant);
-            Store(_right);
-        }
+            Assign(_right, (double)constant);
         else
             LoadFloat(op->C, _right);
 
-        void LoadFloat(int register, LocalBuilder target)
+        void LoadFloat(int register, IlVariable target)
         {
             (Label isInteger, Label done) = (NewLabel(), NewLabel());
             RequireTag(register, Float, acceptsIntegers ? isInteger : otherwise);
-            Address(register + BitsOffset);
-            Emit(OpCodes.Ldind_R8);
-            Store(target);
+            Assign(target, FloatBits(register));
             if (!acceptsIntegers)
                 return;
             Go(done);
             Mark(isInteger);
             RequireTag(register, Integer, otherwise);
-            LoadBits(register);
-            Load(MaxExact);
-            Emit(OpCodes.Add);
-            Load(2 * MaxExact);
-            Emit(OpCodes.Bge_Un, _fallback);
-            LoadBits(register);
-            Emit(OpCodes.Conv_R8);
-            Store(target);
+            Branch(Bits(register) + MaxExact, OpCodes.Bge_Un, 2 * MaxExact, _fallback);
+            Assign(target, Bits(register).Apply(OpCodes.Conv_R8));
             Mark(done);
         }
     }
@@ -207,10 +158,11 @@ internal sealed unsafe partial class BodyCompiler
                 WriteIdentity(index, op, seen, whenFalse, whenTrue);
                 break;
             case Opcode.In or Opcode.Notin:
-                Address(op->B);
-                LoadRef(op->C);
-                CallFastPath(nameof(FastPaths.Contains));
-                Decide(op->Plain == Opcode.In ? whenTrue : whenFalse, op->Plain == Opcode.In ? whenFalse : whenTrue);
+                Decide(
+                    Fast(nameof(FastPaths.Contains), Address(op->B), Ref(op->C)),
+                    op->Plain == Opcode.In ? whenTrue : whenFalse,
+                    op->Plain == Opcode.In ? whenFalse : whenTrue
+                );
                 break;
             default:
                 WriteComparison(index, op, seen, whenTrue, whenFalse);
@@ -230,7 +182,7 @@ internal sealed unsafe partial class BodyCompiler
                 : isFused ? index + 2
                 : index + 1;
             if (_body.IsLive(then, op->A / Op.Bytes))
-                SetNumber(op->A, Boolean, () => Load(truth ? 1L : 0L));
+                SetRegister(op->A, Boolean, truth ? 1L : 0L);
             if (jumps)
                 WriteJump(index + 1);
             else
@@ -249,14 +201,11 @@ internal sealed unsafe partial class BodyCompiler
     }
 
     /// <summary>Branches on the result of a fast path: 1 for true and 0 for false. Falls through for -1.</summary>
-    private void Decide(Label whenTrue, Label whenFalse)
+    private void Decide(IlExpression test, Label whenTrue, Label whenFalse)
     {
-        Store(_number);
-        Load(_number);
-        Emit(OpCodes.Brfalse, whenFalse);
-        Load(_number);
-        Load(0);
-        Emit(OpCodes.Bgt, whenTrue);
+        Assign(_number, test);
+        Require(_number, whenFalse);
+        Branch(_number, OpCodes.Bgt, 0, whenTrue);
     }
 
     private void WriteTruth(int register, Seen seen, Label whenTrue, Label whenFalse)
@@ -266,23 +215,17 @@ internal sealed unsafe partial class BodyCompiler
         WriteCase(seen, Seen.None, otherwise => TestBits(None, otherwise));
         WriteCase(seen, Seen.List, otherwise =>
         {
-            Require<ListObject>(register, otherwise);
-            RequireShape(nameof(ValueMachine.ListShape), otherwise);
-            Load(_object, Field<ListObject>(nameof(ListObject.Length)));
-            Emit(OpCodes.Brfalse, whenFalse);
+            RequirePlainList(register, otherwise);
+            Require(LengthOf(_object), whenFalse);
             Go(whenTrue);
         });
-        if ((seen & (Seen.Other | Seen.Instance | Seen.Dict | Seen.Tuple)) == 0)
-            return;
-        Address(register);
-        CallFastPath(nameof(FastPaths.TruthOfAny));
-        Decide(whenTrue, whenFalse);
+        if ((seen & (Seen.Other | Seen.Instance | Seen.Dict | Seen.Tuple)) != 0)
+            Decide(Fast(nameof(FastPaths.TruthOfAny), Address(register)), whenTrue, whenFalse);
 
         void TestBits(Type tag, Label otherwise)
         {
             RequireTag(register, tag, otherwise);
-            LoadBits(register);
-            Emit(OpCodes.Brfalse, whenFalse);
+            Require(Bits(register), whenFalse);
             Go(whenTrue);
         }
     }
@@ -298,15 +241,10 @@ internal sealed unsafe partial class BodyCompiler
         WriteCase(seen, Seen.Instance, otherwise =>
         {
             Require<InstanceObject>(op->B, otherwise);
-            Load(_object);
-            LoadRef(op->C);
-            Emit(OpCodes.Bne_Un, whenOther);
+            RequireEqual(_object, Ref(op->C), whenOther);
             Go(whenSame);
         });
-        Address(op->B);
-        Address(op->C);
-        CallFastPath(nameof(FastPaths.AreIdentical));
-        Decide(whenSame, whenOther);
+        Decide(Fast(nameof(FastPaths.AreIdentical), Address(op->B), Address(op->C)), whenSame, whenOther);
     }
 
     private void WriteComparison(int index, Op* op, Seen seen, Label whenTrue, Label whenFalse)
@@ -325,29 +263,20 @@ internal sealed unsafe partial class BodyCompiler
         WriteCase(seen, Seen.Integers, otherwise =>
         {
             LoadIntegers(op, constant, otherwise);
-            Branch(_x, _y);
+            Branch(_x, holds, _y, whenTrue);
+            Go(whenFalse);
         });
         WriteCase(seen, Seen.Floats | Seen.Mixed, otherwise =>
         {
             LoadFloats(op, constant, seen.HasFlag(Seen.Mixed), otherwise);
-            Branch(_left, _right);
+            Branch(_left, holds, _right, whenTrue);
+            Go(whenFalse);
         });
         if (!seen.HasFlag(Seen.Other))
             return;
-        Address(op->B);
-        Address(op->C);
-        Load(FastPaths.OutcomesOf(op->Plain));
-        CallFastPath(
-            op->Plain is Opcode.Eqv or Opcode.Ne ? nameof(FastPaths.TestEquality) : nameof(FastPaths.TestOrder)
-        );
-        Decide(whenTrue, whenFalse);
-
-        void Branch(LocalBuilder left, LocalBuilder right)
-        {
-            Load(left);
-            Load(right);
-            Emit(holds, whenTrue);
-            Go(whenFalse);
-        }
+        string test = op->Plain is Opcode.Eqv or Opcode.Ne
+            ? nameof(FastPaths.TestEquality)
+            : nameof(FastPaths.TestOrder);
+        Decide(Fast(test, Address(op->B), Address(op->C), FastPaths.OutcomesOf(op->Plain)), whenTrue, whenFalse);
     }
 }

@@ -1,5 +1,6 @@
 using System.Reflection.Emit;
 using Iridium.Vm.Isa;
+using Iridium.Vm.Jit;
 
 namespace Iridium.Vm.Values;
 
@@ -8,7 +9,7 @@ namespace Iridium.Vm.Values;
 /// leaves all others to the machine. No state is kept between instructions except in the registers, so each instruction
 /// is an entry point.
 /// </summary>
-internal sealed unsafe partial class BodyCompiler
+internal sealed unsafe partial class BodyCompiler : IlWriter
 {
     /// <summary>The most instructions that are translated. .NET does not optimize longer methods.</summary>
     public const int MaxInstructions = 400;
@@ -18,7 +19,6 @@ internal sealed unsafe partial class BodyCompiler
 
     private readonly FunctionBody _body;
     private readonly Feedback[] _feedback;
-    private readonly ILGenerator _il;
     private readonly bool[] _isTarget;
     private readonly Label?[] _entries;
     private readonly int _localCount;
@@ -31,12 +31,14 @@ internal sealed unsafe partial class BodyCompiler
         _return,
         _noResult;
 
-    private readonly LocalBuilder _locals,
-        _at,
+    /// <summary>The address of the first register.</summary>
+    private readonly IlExpression _locals;
+
+    private readonly IlVariable _at,
         _depth;
 
     /// <summary>Temporaries within one instruction.</summary>
-    private readonly LocalBuilder _object,
+    private readonly IlVariable _object,
         _other,
         _value,
         _place,
@@ -47,10 +49,10 @@ internal sealed unsafe partial class BodyCompiler
         _right;
 
     private BodyCompiler(FunctionBody body, Feedback[] feedback, ILGenerator il)
+        : base(il)
     {
         _body = body;
         _feedback = feedback;
-        _il = il;
         _isTarget = FindTargets(body);
         _entries = new Label?[body.Code.Length + 1];
         _dispatch = NewLabel();
@@ -60,33 +62,21 @@ internal sealed unsafe partial class BodyCompiler
         _return = NewLabel();
         _noResult = NewLabel();
         (_localCount, Type locals) = Locals.For(body);
-        _locals = il.DeclareLocal(locals);
+        LocalBuilder registers = il.DeclareLocal(locals);
+        _locals = new IlExpression(method => method.Emit(OpCodes.Ldloca, registers));
         _at = Declare<int>();
         _depth = Declare<int>();
         _number = Declare<int>();
         _object = Declare<object>();
         _other = Declare<object>();
         _value = Declare<Value>();
-        _place = il.DeclareLocal(typeof(Value).MakeByRefType());
+        _place = IlVariable.Local(il, typeof(Value).MakeByRefType());
         _x = Declare<long>();
         _y = Declare<long>();
         _left = Declare<double>();
         _right = Declare<double>();
 
-        LocalBuilder Declare<T>() => il.DeclareLocal(typeof(T));
-    }
-
-    /// <summary>
-    /// The arguments of the method: the <see cref="CompiledBody"/>, and then those of <see cref="BodyCode"/>.
-    /// </summary>
-    private enum Argument : byte
-    {
-        Body,
-        Machine,
-        Callee,
-        Arguments,
-        Call,
-        Entry,
+        IlVariable Declare<T>() => IlVariable.Local(il, typeof(T));
     }
 
     public static BodyCode Compile(FunctionBody body, Feedback[] feedback, CompiledBody owner)
@@ -124,8 +114,7 @@ internal sealed unsafe partial class BodyCompiler
         Label adopt = NewLabel();
         Label decline = NewLabel();
         Label exit = NewLabel();
-        Load(Argument.Machine);
-        Emit(OpCodes.Brfalse, exit);
+        Require(Machine, exit);
         JumpUnlessDirect(adopt);
         if (_body.AllowsDirectCalls)
             WriteCallProlog(decline);
@@ -136,7 +125,7 @@ internal sealed unsafe partial class BodyCompiler
             if (_feedback[index].Seen == 0)
                 continue;
             Mark(Entry(index));
-            SetInstruction(index);
+            Assign(_at, index);
             Write(index, _body.Start + index, _feedback[index].Seen);
         }
         WriteReturn(exit);
@@ -146,7 +135,7 @@ internal sealed unsafe partial class BodyCompiler
             if (_entries[index] is not { } entry || index < _feedback.Length && _feedback[index].Seen != 0)
                 continue;
             Mark(entry);
-            SetInstruction(index);
+            Assign(_at, index);
             Go(_fallback);
         }
         WriteSlowPaths(exit);
@@ -158,66 +147,46 @@ internal sealed unsafe partial class BodyCompiler
     private void WriteAdopt(Label adopt)
     {
         Mark(adopt);
-        Load(Argument.Machine);
-        Pointer(0);
-        Load(_body.Registers);
-        CallStep(nameof(CompiledSteps.AdoptFrame));
-        Store(_place);
-        Load(Argument.Machine);
-        _il.Emit(OpCodes.Ldflda, Field<ValueMachine>(nameof(ValueMachine.Stack)));
-        Load(Field<CallStack>(nameof(CallStack.Depth)));
-        Store(_depth);
+        Assign(_place, Step(nameof(CompiledSteps.AdoptFrame), Machine, Pointer(0), _body.Registers));
+        Assign(
+            _depth,
+            Machine.AddressOf<ValueMachine>(nameof(ValueMachine.Stack)).Field<CallStack>(nameof(CallStack.Depth))
+        );
         // Most frames are at their first instruction, where only variables are live.
         Label resume = NewLabel();
-        for (int register = 0; register < _body.Variables * Op.Bytes; register += Op.Bytes)
+        int temporaries = _body.Variables * Op.Bytes;
+        for (int register = 0; register < temporaries; register += Op.Bytes)
             SetFromPlace(register, register);
-        Load(Argument.Entry);
-        Store(_at);
-        Load(_at);
-        Emit(OpCodes.Brtrue, resume);
+        Assign(_at, EntryCode);
+        Branch(_at, OpCodes.Brtrue, resume);
         Go(Entry(0));
         Mark(resume);
-        Pointer(_body.Variables * Op.Bytes);
-        Load(_place);
-        AddOffset(_body.Variables * Op.Bytes);
-        Load(_body.Registers - _body.Variables);
-        Call(typeof(Locals), nameof(Locals.Load));
+        int count = _body.Registers - _body.Variables;
+        IlExpression
+            .Call(typeof(Locals), nameof(Locals.Load), Pointer(temporaries), _place.Offset(temporaries), count)
+            .Emit(Il);
         Mark(_dispatch);
-        Load(_at);
-        _il.Emit(OpCodes.Switch, [.. _feedback.Select((one, index) => one.Seen == 0 ? _fallback : Entry(index))]);
+        Switch(_at, [.. _feedback.Select((one, index) => one.Seen == 0 ? _fallback : Entry(index))]);
         Go(_fallback);
     }
 
     private void WriteSlowPaths(Label exit)
     {
         Mark(_noResult);
-        Load(_value, ValueBits);
-        Emit(OpCodes.Brfalse, _continue);
+        Require(ValueBits, _continue);
         Mark(_fallback);
-        WriteCall(nameof(CompiledBody.Fallback));
+        ResumeAfter(nameof(CompiledBody.Fallback), Owner, Machine, Pointer(0), _depth, _at);
         Mark(_continue);
-        WriteCall(nameof(CompiledBody.Continue));
+        ResumeAfter(nameof(CompiledBody.Continue), Owner, Machine, Pointer(0), _depth);
         Mark(_suspend);
-        Load(Argument.Body);
-        Load(Argument.Machine);
-        Load(_at);
-        Call(typeof(CompiledBody), nameof(CompiledBody.Suspend));
+        IlExpression.Call(typeof(CompiledBody), nameof(CompiledBody.Suspend), Owner, Machine, _at).Emit(Il);
         Mark(exit);
-        ReturnUnbound(0);
+        ReturnUnbound(0L);
 
-        void WriteCall(string method)
+        void ResumeAfter(string method, params IlExpression[] arguments)
         {
-            Load(Argument.Body);
-            Load(Argument.Machine);
-            Pointer(0);
-            Load(_depth);
-            if (method == nameof(CompiledBody.Fallback))
-                Load(_at);
-            Call(typeof(CompiledBody), method);
-            Store(_at);
-            Load(_at);
-            Load(0);
-            Emit(OpCodes.Bge, _dispatch);
+            Assign(_at, IlExpression.Call(typeof(CompiledBody), method, arguments));
+            Branch(_at, OpCodes.Bge, 0, _dispatch);
             Go(exit);
         }
     }
@@ -264,8 +233,7 @@ internal sealed unsafe partial class BodyCompiler
                 WriteDelegate(index, op, seen);
                 break;
             case Opcode.Return:
-                LoadValue(op->A);
-                Store(_value);
+                Assign(_value, ValueIn(op->A));
                 Go(_return);
                 break;
             default:
@@ -280,22 +248,19 @@ internal sealed unsafe partial class BodyCompiler
     /// <summary>Has the machine execute an instruction that is known to need it.</summary>
     private void WritePerform(int index)
     {
-        Load(Argument.Machine);
-        Load(_body.Start + index);
-        bool isBinary = _body.Start[index].Plain is >= Opcode.Addv and <= Opcode.Addiv;
-        if (isBinary)
-            Pointer(0);
-        CallStep(
-            isBinary ? nameof(CompiledSteps.PerformBinary)
-            : _body.Start[index].Plain == Opcode.Callv ? nameof(CompiledSteps.PerformCall)
-            : nameof(CompiledSteps.Perform)
-        );
-        ContinueIfDone(index);
+        Op* op = _body.Start + index;
+        IlExpression isDone = op->Plain switch
+        {
+            >= Opcode.Addv and <= Opcode.Addiv => Step(nameof(CompiledSteps.PerformBinary), Machine, op, Pointer(0)),
+            Opcode.Callv => Step(nameof(CompiledSteps.PerformCall), Machine, op),
+            _ => Step(nameof(CompiledSteps.Perform), Machine, op),
+        };
+        ContinueIf(isDone, index);
     }
 
-    private void ContinueIfDone(int index)
+    private void ContinueIf(IlExpression isDone, int index)
     {
-        Emit(OpCodes.Brfalse, _continue);
+        Require(isDone, _continue);
         Go(Entry(index + 1));
     }
 
@@ -324,7 +289,7 @@ internal sealed unsafe partial class BodyCompiler
     private void WriteJump(int index)
     {
         int distance = _body.Start[index].D;
-        AddToBudget(() => Load((long)distance - Op.Bytes));
+        Assign(Budget, Budget + ((long)distance - Op.Bytes));
         Arrive(index + distance / Op.Bytes);
     }
 
@@ -333,20 +298,9 @@ internal sealed unsafe partial class BodyCompiler
     /// </summary>
     private void Arrive(int index)
     {
-        SetInstruction(index);
-        Load(Argument.Machine, Budget);
-        Load((long)(_body.Start + index));
-        Emit(OpCodes.Ble, _suspend);
+        Assign(_at, index);
+        Branch(Budget, OpCodes.Ble, (long)(_body.Start + index), _suspend);
         Go(Entry(index));
-    }
-
-    private void AddToBudget(Action loadAmount)
-    {
-        Load(Argument.Machine);
-        Load(Argument.Machine, Budget);
-        loadAmount();
-        Emit(OpCodes.Add);
-        _il.Emit(OpCodes.Stfld, Budget);
     }
 
     /// <summary>Returns the CONST that must have written a register just before an instruction, or null.</summary>
@@ -365,10 +319,4 @@ internal sealed unsafe partial class BodyCompiler
             : null;
 
     private Label Entry(int index) => _entries[index] ??= NewLabel();
-
-    private void SetInstruction(int index)
-    {
-        Load(index);
-        Store(_at);
-    }
 }
