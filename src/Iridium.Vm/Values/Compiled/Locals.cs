@@ -17,15 +17,15 @@ internal static unsafe class Locals
 
     private static readonly (int Count, Type Type)[] Sizes =
     [
-        (6, typeof(Of6)),
-        (10, typeof(Of10)),
-        (14, typeof(Of14)),
-        (18, typeof(Of18)),
-        (24, typeof(Of24)),
-        (32, typeof(Of32)),
-        (48, typeof(Of48)),
-        (96, typeof(Of96)),
-        (258, typeof(Of258)),
+        (6, typeof(InlineArray6<Value>)),
+        (10, typeof(InlineArray10<Value>)),
+        (14, typeof(InlineArray14<Value>)),
+        (18, typeof(InlineArray2<InlineArray9<Value>>)),
+        (24, typeof(InlineArray2<InlineArray12<Value>>)),
+        (32, typeof(InlineArray2<InlineArray16<Value>>)),
+        (48, typeof(InlineArray3<InlineArray16<Value>>)),
+        (96, typeof(InlineArray6<InlineArray16<Value>>)),
+        (260, typeof(InlineArray2<InlineArray10<InlineArray13<Value>>>)),
     ];
 
     /// <summary>
@@ -61,59 +61,5 @@ internal static unsafe class Locals
     {
         public object? Ref;
         public long Bits;
-    }
-
-    [InlineArray(6)]
-    private struct Of6
-    {
-        private Value _first;
-    }
-
-    [InlineArray(10)]
-    private struct Of10
-    {
-        private Value _first;
-    }
-
-    [InlineArray(14)]
-    private struct Of14
-    {
-        private Value _first;
-    }
-
-    [InlineArray(18)]
-    private struct Of18
-    {
-        private Value _first;
-    }
-
-    [InlineArray(24)]
-    private struct Of24
-    {
-        private Value _first;
-    }
-
-    [InlineArray(32)]
-    private struct Of32
-    {
-        private Value _first;
-    }
-
-    [InlineArray(48)]
-    private struct Of48
-    {
-        private Value _first;
-    }
-
-    [InlineArray(96)]
-    private struct Of96
-    {
-        private Value _first;
-    }
-
-    [InlineArray(258)]
-    private struct Of258
-    {
-        private Value _first;
     }
 }
