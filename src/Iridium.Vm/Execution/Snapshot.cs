@@ -142,16 +142,24 @@ internal static class Snapshot
     private static void Write(Span<byte> to, int at, int value) =>
         BinaryPrimitives.WriteInt32LittleEndian(to[at..], value);
 
-    private static SnapshotError Check(ReadOnlySpan<byte> bytes, Machine machine)
+    /// <summary>Checks what the snapshots of all machines have: the magic, the version and the checksum.</summary>
+    internal static SnapshotError CheckEnvelope(ReadOnlySpan<byte> bytes, byte version, int headerBytes)
     {
         if (!bytes.StartsWith(Magic))
             return SnapshotError.Magic;
-        if (bytes.Length < FixedBytes + ChecksumBytes)
+        if (bytes.Length < headerBytes + ChecksumBytes)
             return SnapshotError.Length;
-        if (bytes[4] != FormatVersion)
+        if (bytes[4] != version)
             return SnapshotError.Version;
-        if (Checksum(bytes[..^ChecksumBytes]) != (uint)Read(bytes, bytes.Length - ChecksumBytes))
-            return SnapshotError.Checksum;
+        return Checksum(bytes[..^ChecksumBytes]) == (uint)Read(bytes, bytes.Length - ChecksumBytes)
+            ? SnapshotError.None
+            : SnapshotError.Checksum;
+    }
+
+    private static SnapshotError Check(ReadOnlySpan<byte> bytes, Machine machine)
+    {
+        if (CheckEnvelope(bytes, FormatVersion, FixedBytes) is not SnapshotError.None and var error)
+            return error;
         if (!machine.Image.Hash.Span.SequenceEqual(bytes.Slice(8, 32)))
             return SnapshotError.Program;
         int heap = Read(bytes, 92);

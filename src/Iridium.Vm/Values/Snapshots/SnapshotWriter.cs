@@ -24,7 +24,10 @@ internal sealed class SnapshotWriter : ObjectVisitor
     private readonly Dictionary<HashTable, (HashTable Table, int Number)> _writtenKeys = [];
     private int _keyCount;
     private readonly List<HeapObject> _objects = [];
-    private readonly Dictionary<string, int> _strings;
+
+    /// <summary>Strings are shared by identity, so that a restored machine counts the same memory.</summary>
+    private readonly Dictionary<string, int> _strings = new(ReferenceEqualityComparer.Instance);
+
     private readonly Dictionary<HeapObject, int> _libraryObjects = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<Shape, int> _shapes = [];
     private readonly Dictionary<CodeUnit, int> _units = [];
@@ -37,20 +40,15 @@ internal sealed class SnapshotWriter : ObjectVisitor
     private HeapObject? _current;
     private bool _hasNativeFunctions;
 
-    private SnapshotWriter(ValueMachine machine, ByteWriter to, IEqualityComparer<string> comparer)
+    private SnapshotWriter(ValueMachine machine, ByteWriter to)
         : base(machine)
     {
         _to = to;
         _libraryStrings = LibraryStrings.Of(machine.Library);
-        _strings = new(comparer);
         IsSnapshot = true;
         _firstMark = machine.Marks.BeginTraversal();
     }
 
-    /// <param name="comparer">
-    /// Determines which strings are shared. The default is reference equality, so that a restored machine counts the
-    /// same memory.
-    /// </param>
     /// <param name="mapping">
     /// Replaces objects and relocates functions, if the heap has objects of another image.
     /// </param>
@@ -58,16 +56,11 @@ internal sealed class SnapshotWriter : ObjectVisitor
     public static void Write(
         ValueMachine machine,
         ByteWriter to,
-        IEqualityComparer<string>? comparer = null,
         ISnapshotMapping? mapping = null,
         (List<NumberUse>? Uses, int MaxBytes) outline = default
     )
     {
-        var writer = new SnapshotWriter(machine, to, comparer ?? ReferenceEqualityComparer.Instance)
-        {
-            _mapping = mapping,
-            _outline = outline,
-        };
+        var writer = new SnapshotWriter(machine, to) { _mapping = mapping, _outline = outline };
         MachineFields.Visit(machine, writer);
         writer.TryWriteObjects(static _ => true);
     }
@@ -81,7 +74,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
     /// </returns>
     public static bool TryWriteValues(ValueMachine machine, Value[] values, ByteWriter to)
     {
-        var writer = new SnapshotWriter(machine, to, ReferenceEqualityComparer.Instance);
+        var writer = new SnapshotWriter(machine, to);
         writer.Visit(ref values!);
         return writer.TryWriteObjects(static item =>
                 item.Class == Classes.List

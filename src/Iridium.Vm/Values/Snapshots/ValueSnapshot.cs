@@ -90,7 +90,9 @@ internal static class ValueSnapshot
             }
         }
         ReadOnlySpan<byte> bytes = snapshot.Span;
-        SnapshotError reject = Check(bytes, image);
+        SnapshotError reject = Snapshot.CheckEnvelope(bytes, FormatVersion, HeaderBytes);
+        if (reject == SnapshotError.None && !image.Tag.AsSpan().SequenceEqual(bytes.Slice(5, 32)))
+            reject = SnapshotError.Program;
         if (reject != SnapshotError.None)
             return new RestoreResult(null, reject);
         var machine = new PythonMachine(image, limits) { Id = id ?? new Guid(bytes.Slice(37, 16)) };
@@ -108,20 +110,5 @@ internal static class ValueSnapshot
         return !machine.Values.Meter.IsWithinLimit
             ? new RestoreResult(null, SnapshotError.Limits)
             : new RestoreResult(machine, SnapshotError.None);
-    }
-
-    private static SnapshotError Check(ReadOnlySpan<byte> bytes, PythonImage image)
-    {
-        if (!bytes.StartsWith(Snapshot.Magic))
-            return SnapshotError.Magic;
-        if (bytes.Length < HeaderBytes + sizeof(uint))
-            return SnapshotError.Length;
-        if (bytes[4] != FormatVersion)
-            return SnapshotError.Version;
-        if (
-            Snapshot.Checksum(bytes[..^sizeof(uint)]) != BinaryPrimitives.ReadUInt32LittleEndian(bytes[^sizeof(uint)..])
-        )
-            return SnapshotError.Checksum;
-        return image.Tag.AsSpan().SequenceEqual(bytes.Slice(5, 32)) ? SnapshotError.None : SnapshotError.Program;
     }
 }
