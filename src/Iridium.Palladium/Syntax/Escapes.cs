@@ -1,11 +1,14 @@
 using System.Text;
 using Iridium.Palladium.Errors;
+using Iridium.Palladium.Library;
 
 namespace Iridium.Palladium.Syntax;
 
 /// <summary>Decodes the escapes in string and bytes literals.</summary>
 internal static class Escapes
 {
+    private static readonly EscapeCodec Reader = new(isRaw: false);
+
     /// <returns>The string, or null if there is a problem.</returns>
     public static string? DecodeString(ReadOnlySpan<char> content, bool raw, out string? problem) =>
         Decode(content, raw, isBytes: false, out problem);
@@ -25,112 +28,36 @@ internal static class Escapes
         problem = null;
         if (raw || !content.Contains('\\'))
             return content.ToString();
+        // The codec reads bytes, and only ASCII has a meaning in an escape. NUL would pass for the end of a number.
+        byte[] ascii = Array.ConvertAll(content.ToArray(), unit => (byte)(unit is > '\0' and < '\x80' ? unit : '?'));
         var text = new StringBuilder(content.Length);
-        for (int at = 0; at < content.Length; )
+        for (int at = 0, length; at < content.Length; at += length)
         {
-            if (content[at] != '\\')
+            length = 1;
+            bool isEscape = content[at..] is ['\\', var kind, ..] && !(isBytes && kind is 'N' or 'u' or 'U');
+            int code = isEscape ? Reader.Decode(ascii.AsSpan(at), out length, out problem) : content[at];
+            if (problem is not null)
             {
-                text.Append(content[at++]);
-                continue;
+                problem = isBytes ? ErrorMessages.BadBytesEscape(at) : Explain(content, at, length, problem);
+                return null;
             }
-            int start = at;
-            if (!TakeSimple(content, ref at, text))
-                problem = TakeCharacter(content, ref at, text, isBytes);
-            if (problem is null)
-                continue;
-            int offset = OffsetOf(content[..start]);
-            problem = isBytes
-                ? ErrorMessages.BadBytesEscape(start)
-                : ErrorMessages.BadEscape(offset, offset + at - start - 1, problem);
-            return null;
+            if (code > char.MaxValue)
+                text.Append(char.ConvertFromUtf32(code));
+            else if (code != Codec.Nothing)
+                text.Append((char)code);
         }
         return text.ToString();
     }
 
-    /// <summary>Handles single-character escapes, octal escapes and line continuations.</summary>
-    private static bool TakeSimple(ReadOnlySpan<char> content, ref int at, StringBuilder text)
+    private static string Explain(ReadOnlySpan<char> content, int start, int length, string problem)
     {
-        char c = at + 1 < content.Length ? content[at + 1] : '\\';
-        if (c is >= '0' and <= '7')
-        {
-            int code = 0;
-            int end = Math.Min(at + 4, content.Length);
-            for (at++; at < end && content[at] is >= '0' and <= '7'; at++)
-                code = code * 8 + content[at] - '0';
-            text.Append((char)code);
-            return true;
-        }
-        int simple = "\\'\"abfnrtv\n".IndexOf(c);
-        if (simple < 0)
-            return false;
-        if (c != '\n')
-            text.Append("\\'\"\a\b\f\n\r\t\v"[simple]);
-        at += 2;
-        return true;
-    }
-
-    /// <summary>Handles escapes that give a character's number or name. Unknown escapes keep their backslash.</summary>
-    private static string? TakeCharacter(ReadOnlySpan<char> content, ref int at, StringBuilder text, bool isBytes)
-    {
-        int start = at + 2;
-        char kind = content[at + 1];
-        if (kind == 'N' && !isBytes)
-            return TakeNamed(content, ref at, text);
-        int digits = kind switch
-        {
-            'x' => 2,
-            'u' when !isBytes => 4,
-            'U' when !isBytes => 8,
-            _ => 0,
-        };
-        if (digits == 0)
-        {
-            text.Append('\\').Append(kind);
-            at = start;
-            return null;
-        }
-        if (!TakeHexadecimal(content, start, digits, out int code, out at))
-            return $"truncated \\{kind}{new string('X', digits)} escape";
-        if (code is < 0 or > 0x10FFFF)
-            return "illegal Unicode character";
-        if (code > char.MaxValue)
-            text.Append(char.ConvertFromUtf32(code));
-        else
-            text.Append((char)code);
-        return null;
-    }
-
-    private static string? TakeNamed(ReadOnlySpan<char> content, ref int at, StringBuilder text)
-    {
-        int start = at + 3;
-        int length = start < content.Length && content[start - 1] == '{' ? content[start..].IndexOf('}') : -1;
-        if (length <= 0)
-        {
-            at = Math.Min(start, content.Length);
-            return "malformed \\N character escape";
-        }
-        at = start + length + 1;
-        int code = Library.Modules.Unicode.CharacterNames.Find(content.Slice(start, length).ToString());
-        if (code < 0)
-            return "unknown Unicode character name";
-        text.Append(char.ConvertFromUtf32(code));
-        return null;
-    }
-
-    private static bool TakeHexadecimal(ReadOnlySpan<char> content, int start, int digits, out int code, out int end)
-    {
-        code = 0;
-        for (end = start; end < content.Length && end < start + digits && char.IsAsciiHexDigit(content[end]); end++)
-            code = code << 4 | Convert.ToInt32(content[end].ToString(), 16);
-        return end == start + digits;
-    }
-
-    /// <summary>Python counts a non-ASCII character as the ten characters of its escape.</summary>
-    private static int OffsetOf(ReadOnlySpan<char> before)
-    {
+        // A name that has no braces has no end, so only the place of the opening brace counts.
+        if (problem.StartsWith("malformed", StringComparison.Ordinal))
+            length = Math.Min(3, content.Length - start);
+        // Python counts a non-ASCII character as the ten characters of its escape.
         int offset = 0;
-        foreach (Rune rune in before.EnumerateRunes())
+        foreach (Rune rune in content[..start].EnumerateRunes())
             offset += rune.IsAscii ? 1 : 10;
-        return offset;
+        return ErrorMessages.BadEscape(offset, offset + length - 1, problem);
     }
 }

@@ -12,6 +12,8 @@ internal sealed partial class Lexer
     /// </summary>
     public const int MaxDigits = 4300;
 
+    private static readonly string[] OctalDigits = ["000", "001", "010", "011", "100", "101", "110", "111"];
+
     private void ScanNumber()
     {
         int start = _at;
@@ -49,27 +51,15 @@ internal sealed partial class Lexer
             );
             return;
         }
-        AddInteger(start, Pack(_text.AsSpan((start + 2).._at), digits, bits));
+        AddInteger(start, ToInteger(_text[(start + 2).._at].Replace("_", ""), bits));
     }
 
-    /// <summary>
-    /// Writes each digit directly to its position, because shifting would copy a long number repeatedly.
-    /// </summary>
-    private static BigInteger Pack(ReadOnlySpan<char> text, int digits, int bits)
-    {
-        long place = (long)digits * bits;
-        byte[] bytes = new byte[place / 8 + 2];
-        foreach (char digit in text)
-        {
-            if (digit == '_')
-                continue;
-            place -= bits;
-            int shifted = HexValue(digit) << (int)(place % 8);
-            bytes[place / 8] |= (byte)shifted;
-            bytes[place / 8 + 1] |= (byte)(shifted >> 8);
-        }
-        return new BigInteger(bytes, isUnsigned: true);
-    }
+    /// <summary>.NET has no octal format, and takes a number whose first bit is set for a negative one.</summary>
+    private static BigInteger ToInteger(string digits, int bits) =>
+        BigInteger.Parse(
+            "0" + (bits == 3 ? string.Concat(digits.Select(digit => OctalDigits[digit - '0'])) : digits),
+            bits == 4 ? NumberStyles.HexNumber : NumberStyles.BinaryNumber
+        );
 
     private static int HexValue(char c) => char.IsAsciiDigit(c) ? c - '0' : (c | 0x20) - 'a' + 10;
 
