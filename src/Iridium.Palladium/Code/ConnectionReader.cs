@@ -79,11 +79,9 @@ internal sealed class ConnectionReader(ModuleIndex index)
         string? name = isSecret ? text : ServerOf(text);
         if (name is null or "" || name.Contains(Gap) || index.Module.Names.Guards.IsUnreachable(value.Span))
             return;
-        if (_found.ContainsKey((isSecret, name)))
-            return;
-        var place = new ErrorList(index.Source);
-        place.Add(SourceErrorKind.RuntimeWarning, value.Span, "");
-        _found[(isSecret, name)] = new ConnectionUse(isSecret, name, place.First);
+        _found.GetOrAdd((isSecret, name), _ =>
+            new(isSecret, name, index.Source.ErrorAt(SourceErrorKind.RuntimeWarning, value.Span, ""))
+        );
     }
 
     /// <summary>Returns the values that an expression chooses from or lists; null if it is one text.</summary>

@@ -37,9 +37,7 @@ internal sealed class HookCheck(ModuleIndex index, HostDeclarations host, IReadO
                 SourceErrorKind.TypeError,
                 argument.Value.Span,
                 $"{record} has no field '{Excerpt.Of(name, 60)}'",
-                index.Source.Suggest(name, fields) is { } near
-                    ? $"did you mean '{near}'?"
-                    : $"its fields are {Excerpt.Of(string.Join(", ", fields), 200)}"
+                index.Source.HintForTypo(name, fields) ?? $"its fields are {Excerpt.Of(string.Join(", ", fields), 200)}"
             );
         }
     }

@@ -18,24 +18,8 @@ internal sealed class ErrorList(SourceText source)
 
     public void Add(SourceErrorKind kind, Span span, string message, string? hint = null)
     {
-        if (_errors.Count >= MaxErrors || !_places.Add(span.Start))
-            return;
-        (int line, int column) = source.Locate(span.Start);
-        string text = source.Line(line);
-        int length = Math.Clamp(span.End - span.Start, 1, Math.Max(1, text.Length - column + 1));
-        _errors.Add(
-            new SourceError
-            {
-                Kind = kind,
-                File = source.Name,
-                Line = line,
-                Column = column,
-                Length = length,
-                LineText = text,
-                Message = message,
-                Hint = hint,
-            }
-        );
+        if (_errors.Count < MaxErrors && _places.Add(span.Start))
+            _errors.Add(source.ErrorAt(kind, span, message, hint));
     }
 
     public void Add(Span span, string message, string? hint = null) =>
@@ -43,17 +27,7 @@ internal sealed class ErrorList(SourceText source)
 
     /// <summary>Returns an error that has no place of its own in a file.</summary>
     public static SourceError OfWholeFile(string file, string message, string hint) =>
-        new()
-        {
-            Kind = SourceErrorKind.SyntaxError,
-            File = file,
-            Line = 1,
-            Column = 1,
-            Length = 1,
-            LineText = "",
-            Message = message,
-            Hint = hint,
-        };
+        new SourceText("", file).ErrorAt(SourceErrorKind.SyntaxError, default, message, hint);
 
     /// <summary>Returns the errors in source order, one per mistake.</summary>
     public SourceError[] Sorted()

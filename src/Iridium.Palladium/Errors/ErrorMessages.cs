@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Iridium.Palladium.Errors;
 
 /// <summary>
@@ -30,7 +28,7 @@ internal static class ErrorMessages
         $"too many variables in {function}: split the function, or keep them in a list or dict";
 
     public static string InvalidCharacter(int character) =>
-        IsVisible(character)
+        Invisible.IsGraphic(character)
             ? $"invalid character '{char.ConvertFromUtf32(character)}' (U+{character:X4})"
             : $"invalid non-printable character U+{character:X4}";
 
@@ -268,19 +266,4 @@ internal static class ErrorMessages
     public static string MultiplePatternNames(string name) => $"multiple assignments to name '{name}' in pattern";
 
     public static string RepeatedPatternKeyword(string name) => $"attribute name repeated in class pattern: {name}";
-
-    private static bool IsVisible(int character) =>
-        character > 32
-        && !char.IsControl((char)Math.Min(character, char.MaxValue))
-        && CharUnicodeInfo.GetUnicodeCategory(character)
-            is not (
-                UnicodeCategory.Format
-                or UnicodeCategory.Control
-                or UnicodeCategory.SpaceSeparator
-                or UnicodeCategory.LineSeparator
-                or UnicodeCategory.ParagraphSeparator
-                or UnicodeCategory.Surrogate
-                or UnicodeCategory.PrivateUse
-                or UnicodeCategory.OtherNotAssigned
-            );
 }

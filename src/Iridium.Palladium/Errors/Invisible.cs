@@ -18,7 +18,7 @@ internal static class Invisible
         for (ReadOnlySpan<char> rest = text; !rest.IsEmpty; )
         {
             bool isWhole = Rune.DecodeFromUtf16(rest, out Rune character, out int length) == OperationStatus.Done;
-            bool isKept = isWhole && (IsVisible(character) || kept.Contains(rest[0]));
+            bool isKept = isWhole && (IsVisible(character.Value) || kept.Contains(rest[0]));
             foreach (char unit in rest[..length])
             {
                 if (isKept)
@@ -31,18 +31,16 @@ internal static class Invisible
         return shown.ToString();
     }
 
-    private static bool IsVisible(Rune character) =>
-        Rune.GetUnicodeCategory(character) switch
-        {
-            UnicodeCategory.SpaceSeparator => character.Value == ' ',
-            UnicodeCategory.Control
-            or UnicodeCategory.Format
-            or UnicodeCategory.LineSeparator
-            or UnicodeCategory.ParagraphSeparator
-            or UnicodeCategory.PrivateUse
-            or UnicodeCategory.OtherNotAssigned => false,
-            _ => !IsBlank(character.Value),
-        };
+    /// <summary>Whether a code point is neither a separator nor in one of Unicode's categories of "Other".</summary>
+    public static bool IsGraphic(int code) =>
+        CharUnicodeInfo.GetUnicodeCategory(code)
+            is not (
+                >= UnicodeCategory.SpaceSeparator
+                and <= UnicodeCategory.PrivateUse
+                or UnicodeCategory.OtherNotAssigned
+            );
+
+    private static bool IsVisible(int code) => code == ' ' || IsGraphic(code) && !IsBlank(code);
 
     /// <summary>The other default ignorable code points, such as variation selectors, and blank Braille.</summary>
     private static bool IsBlank(int code) =>

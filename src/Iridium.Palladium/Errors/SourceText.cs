@@ -66,6 +66,23 @@ internal sealed class SourceText
         static string Slice(int line, (string Text, int Start, int End) of) => of.Text[of.Start..of.End];
     }
 
+    public SourceError ErrorAt(SourceErrorKind kind, Span span, string message, string? hint = null)
+    {
+        (int line, int column) = Locate(span.Start);
+        string text = Line(line);
+        return new SourceError
+        {
+            Kind = kind,
+            File = Name,
+            Line = line,
+            Column = column,
+            Length = Math.Clamp(span.End - span.Start, 1, Math.Max(1, text.Length - column + 1)),
+            LineText = text,
+            Message = message,
+            Hint = hint,
+        };
+    }
+
     /// <summary>
     /// Returns the known name that is closest to a misspelled one, or null, and spends the steps of the search.
     /// </summary>
@@ -75,6 +92,10 @@ internal sealed class SourceText
         Spend((candidates.Length + Suggestion.WorkFor(name, candidates.Length)) / 16);
         return Suggestion.For(name, candidates);
     }
+
+    /// <summary>Returns a suggestion as the hint of an error, or null.</summary>
+    public string? HintForTypo(string name, IEnumerable<string> known) =>
+        Suggest(name, known) is { } near ? $"did you mean '{near}'?" : null;
 
     /// <summary>Whether a line that starts with this word continues an earlier compound statement.</summary>
     public static bool ContinuesBlock(string word) => word is "elif" or "else" or "except" or "finally";
