@@ -34,7 +34,7 @@ internal interface IUpgradeHost
     /// run, and before the migrations.
     /// </summary>
     /// <param name="isInSource">Whether the new source contains a schedule that its top-level code has not set.</param>
-    ScheduleChanges MergeSchedules(Func<MissingSchedule, bool> isInSource);
+    void MergeSchedules(Func<MissingSchedule, bool> isInSource, ReportBuilder report);
 }
 
 /// <summary>
@@ -46,16 +46,6 @@ internal interface IUpgradeHost
 /// Whether the old top-level code has set it in this upgrade, where no guard kept it from that.
 /// </param>
 internal sealed record MissingSchedule(string Function, string? Name, bool WasSetAgain);
-
-/// <summary>Describes what an upgrade does to the schedules of the top-level code, for its report.</summary>
-internal sealed class ScheduleChanges
-{
-    public List<string> Added { get; } = [];
-
-    public List<string> Replaced { get; } = [];
-
-    public List<string> Removed { get; } = [];
-}
 
 /// <summary>The code that is running during an upgrade.</summary>
 internal enum UpgradeStep

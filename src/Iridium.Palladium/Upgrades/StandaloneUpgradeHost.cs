@@ -15,5 +15,5 @@ internal sealed class StandaloneUpgradeHost(Func<HostRequest, HostReply> read) :
 
     public IEnumerable<HeldCall> ListHeldCalls() => [];
 
-    public ScheduleChanges MergeSchedules(Func<MissingSchedule, bool> isInSource) => new();
+    public void MergeSchedules(Func<MissingSchedule, bool> isInSource, ReportBuilder report) { }
 }

@@ -102,10 +102,7 @@ internal sealed class Upgrader(UpgradeContext upgrade)
         var baseline = new Baseline(request, link, runner, structure);
         var heaps = new HeapMerge(Live, fresh.Values, baseline, link, structure);
         effects.CompareTopLevels(fresh, baseline.Machine);
-        ScheduleChanges schedules = request.Host.MergeSchedules(sites.MayStillSet);
-        report.Added.AddRange(schedules.Added);
-        report.Changed.AddRange(schedules.Replaced);
-        report.Removed.AddRange(schedules.Removed);
+        request.Host.MergeSchedules(sites.MayStillSet, report);
         new WrittenFiles(Live, runner).Review(heaps.Fresh, baseline.Values, report);
         var record = new UpgradeRecord(Live);
         (int Module, string Name)[] pending = MigrationRunner.FindPending(heaps.Fresh, link, record);

@@ -130,13 +130,13 @@ internal sealed class UpgradeHost(
             .. Queued.Where(call => !_cancelled.Contains(call.Timer)).Select(call => Held("a queued call", call)),
         ];
 
-    public ScheduleChanges MergeSchedules(Func<MissingSchedule, bool> isInSource)
+    public void MergeSchedules(Func<MissingSchedule, bool> isInSource, ReportBuilder report)
     {
         // An upgrade starts again when its top-level code has loaded modules, but no migration has run by then.
         _timers.Clear();
         _schedules.Clear();
         _cancelled.Clear();
-        return _topLevel.Merge(isInSource, set: Stage, remove: timer => _cancelled.Add(timer.Number));
+        _topLevel.Merge(isInSource, report, set: Stage, remove: timer => _cancelled.Add(timer.Number));
     }
 
     public void ApplyTimers(ProgramTimers timers)

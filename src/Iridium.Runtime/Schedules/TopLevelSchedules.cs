@@ -70,13 +70,13 @@ internal sealed class TopLevelSchedules(Schedule schedule)
     /// <param name="isInSource">As in <see cref="IUpgradeHost.MergeSchedules"/>.</param>
     /// <param name="set">Receives the schedules to add, or to put in place of those with their numbers.</param>
     /// <param name="remove">Receives the schedules to remove.</param>
-    public ScheduleChanges Merge(
+    public void Merge(
         Func<MissingSchedule, bool> isInSource,
+        ReportBuilder report,
         Action<ScheduledCall> set,
         Action<ScheduledCall> remove
     )
     {
-        var changes = new ScheduleChanges();
         foreach (ScheduledCall timer in _new.ByNumber.Values)
         {
             ScheduledCall? existing = schedule.FindSchedule(timer.Recurrence);
@@ -84,9 +84,9 @@ internal sealed class TopLevelSchedules(Schedule schedule)
                 continue;
             set(timer);
             if (existing is null)
-                changes.Added.Add($"{NameOf(timer)} ({RuleOf(timer)})");
+                report.Added.Add($"{NameOf(timer)} ({RuleOf(timer)})");
             else
-                changes.Replaced.Add($"{NameOf(timer)} ({RuleOf(existing)} -> {RuleOf(timer)})");
+                report.Changed.Add($"{NameOf(timer)} ({RuleOf(existing)} -> {RuleOf(timer)})");
         }
         foreach (ScheduledCall timer in schedule.Timers)
         {
@@ -96,9 +96,8 @@ internal sealed class TopLevelSchedules(Schedule schedule)
             if (isInSource(new MissingSchedule(timer.Call.Function, rule.HasName ? rule.Name : null, wasSetAgain)))
                 continue;
             remove(timer);
-            changes.Removed.Add($"{NameOf(timer)} ({RuleOf(timer)})");
+            report.Removed.Add($"{NameOf(timer)} ({RuleOf(timer)})");
         }
-        return changes;
     }
 
     private static bool AreAlike(ScheduledCall? one, ScheduledCall other) =>

@@ -139,7 +139,7 @@ public sealed class FrameFuzzTests
 
         public HostResultData ResultOf(HostCallRequest request, UpgradeStep step) => HostResultData.None;
 
-        public ScheduleChanges MergeSchedules(Func<MissingSchedule, bool> isInSource) => new();
+        public void MergeSchedules(Func<MissingSchedule, bool> isInSource, ReportBuilder report) { }
 
         public IEnumerable<HeldCall> ListHeldCalls() => [];
     }

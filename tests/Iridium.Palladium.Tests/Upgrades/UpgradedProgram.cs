@@ -89,7 +89,7 @@ internal sealed class UpgradedProgram : IUpgradeHost
 
     public HostResultData ResultOf(HostCallRequest request, UpgradeStep step) => HostResultData.None;
 
-    public ScheduleChanges MergeSchedules(Func<MissingSchedule, bool> isInSource) => new();
+    public void MergeSchedules(Func<MissingSchedule, bool> isInSource, ReportBuilder report) { }
 
     public IEnumerable<HeldCall> ListHeldCalls() => Held;
 
