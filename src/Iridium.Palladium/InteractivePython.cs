@@ -111,15 +111,13 @@ internal sealed class InteractivePython
         SourceModule module = SourceModule.Read(ProgramCompiler.MainModule, new SourceText(text, ""));
         return
         [
-            .. from use in module.Names.GlobalUses
-            where
-                use.Member is not null
-                && use.Scope.Find(use.Name) is null
-                && !HasVariable(use.Name)
-                && !IsPythonName(use.Name)
-                && (module.Names.Module.UseOf(use.Name) & NameUse.Bound) == 0
-            group use by use.Name into name
-            select name.Key,
+            .. from use in module.Names.Attributes
+            where use.Attribute.Value is Expression.Name
+            let name = use.Attribute.Value.LastName!
+            where use.Scope.Find(name) is null && !HasVariable(name) && !IsPythonName(name)
+            where (module.Names.Module.UseOf(name) & NameUse.Bound) == 0
+            group use by name into same
+            select same.Key,
         ];
     }
 
@@ -181,9 +179,9 @@ internal sealed class InteractivePython
         if (input.Errors.Count > 0)
             return [.. input.Errors.Sorted()];
         var findings = new Findings(input, isImported: false) { IsAtPrompt = true };
-        var check = new LibraryCheck(input, findings, LibrarySources.Find, new UserDefinedNames([input], () => null));
+        new LibraryCheck(input, findings, LibrarySources.Find, new UserDefinedNames([input], () => null)).Run();
         // An import that this input does not use is meant for a later one.
-        foreach (object missing in check.Run())
+        foreach (object missing in findings.UnusedImports)
         {
             if (missing is ImportedModule module)
                 input.Errors.Add(

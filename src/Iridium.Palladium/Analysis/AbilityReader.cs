@@ -71,10 +71,7 @@ internal sealed class AbilityReader(ModuleIndex index, HashSet<string> shared, H
         HashSet<Ability> found = [.. HostImports.Of(image).Select(name => new Ability(AbilityKind.HostFunction, name))];
         if (ReachableCode.CanLoadCode(program))
             found.UnionWith(Anything);
-        SourceModule[] modules =
-        [
-            .. program.Modules.Where(code => code is { IsLibrary: false, Source: not null }).Select(SourceModule.Read),
-        ];
+        SourceModule[] modules = [.. SourceModule.ReadAll(program)];
         HashSet<string> own = [.. modules.Select(module => module.Name)];
         HashSet<string> shared =
         [

@@ -23,6 +23,9 @@ internal sealed class Findings(SourceModule module, bool isImported)
     /// </summary>
     public HashSet<object> Placeholders { get; } = new(ReferenceEqualityComparer.Instance);
 
+    /// <summary>Unused imports of what CPython has and the library lacks. They compile to nothing.</summary>
+    public HashSet<object> UnusedImports { get; } = new(ReferenceEqualityComparer.Instance);
+
     public bool IsImported => isImported;
 
     /// <summary>Whether every run of the program imports the module, and ends if that fails.</summary>

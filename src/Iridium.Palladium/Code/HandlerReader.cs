@@ -22,10 +22,20 @@ internal sealed class HandlerReader(SourceModule module, ImmutableArray<Setting>
 
     private const string HookUsage = "@hook takes the literal name of a hook, as in @hook(\"booking.check\")";
 
-    private readonly Origins _origins = new(module, name => name is Package or "datetime");
+    private Origins Origins => field ??= new(module, name => name is Package or "datetime");
 
-    private HandlerReader(SourceModule module)
-        : this(module, module.Settings) { }
+    private List<(Handler Handler, Span Span)> Found =>
+        field ??= module.Errors.Source.Text.Contains(Package, StringComparison.Ordinal) ? Read() : [];
+
+    private string[] PublishedTypes =>
+        field ??= [
+            .. module
+                .Names.Calls.Where(found => found.Call is { Function.LastName: "publish", Arguments.Length: > 0 })
+                .Select(found => Origins.StringOf(found.Call.Arguments[0].Value))
+                .OfType<string>()
+                .Distinct()
+                .Take(Handler.Max),
+        ];
 
     /// <summary>The first schedule that is invalid: why, and which settings it has read.</summary>
     public (string Problem, ImmutableArray<string> Settings)? InvalidSchedule { get; private set; }
@@ -39,34 +49,26 @@ internal sealed class HandlerReader(SourceModule module, ImmutableArray<Setting>
             ? SourceModule.Read(code.Name, new SourceText(source, code.File))
             : null;
 
-    public Handler[] ReadAll() => [.. Read().Select(one => one.Handler)];
-
-    public static Handler[] Of(SourceModule module) =>
-        module.Errors.Source.Text.Contains(Package, StringComparison.Ordinal)
-            ? new HandlerReader(module).ReadAll()
-            : [];
+    public Handler[] ReadAll() => [.. Found.Select(one => one.Handler)];
 
     /// <summary>Reports the subscriptions that cannot work, and those to types that the host does not have.</summary>
     /// <param name="maySubscribe">Whether the module is the main one, or one that a test deploys.</param>
     /// <param name="findHost">Returns the stub of <c>host</c>.</param>
-    public static void Check(SourceModule module, Findings findings, bool maySubscribe, Func<PythonModule?> findHost)
+    public void Check(Findings findings, bool maySubscribe, Func<PythonModule?> findHost)
     {
-        if (!module.Errors.Source.Text.Contains(Package, StringComparison.Ordinal))
-            return;
         foreach (SettingSite site in maySubscribe ? [] : module.SettingSites)
-            module.Errors.Add(
-                SourceErrorKind.TypeError,
+            Reject(
                 site.Call.Span,
                 "only the main module can have settings",
                 "move it, and pass its value to the functions of this module"
             );
         string[]? declared = null;
-        var published = new Lazy<string[]>(() =>
-            [.. new HandlerReader(module).PublishedTypes().Distinct().Take(Handler.Max)]
-        );
-        foreach ((Handler handler, Span span) in new HandlerReader(module).Read())
+        foreach ((Handler handler, Span span) in Found)
         {
-            declared ??= DeclaredIn(findHost()?.Text ?? "");
+            declared ??=
+            [
+                .. HostModule.CommentsOf(findHost()?.Text ?? "", Declaration).Select(line => line.Split(' ')[0]),
+            ];
             string[] known = EventNames.IsSystem(handler.Pattern)
                 ? [.. EventNames.HealthTypes]
                 : Array.FindAll(declared, type => EventNames.IsAsk(type) == handler.IsHook);
@@ -76,61 +78,26 @@ internal sealed class HandlerReader(SourceModule module, ImmutableArray<Setting>
                 || handler.Pattern.StartsWith(EventNames.WebhookPrefix, StringComparison.Ordinal)
                 || known.Any(type => EventNames.Matches(handler.Pattern, type));
             if (!maySubscribe)
-                module.Errors.Add(SourceErrorKind.TypeError, span, "only the main module can have handlers", "move it");
-            else if (handler.IsHook && !isKnown)
-                WarnOfUnknownHook(handler, span, known);
-            else if (!isKnown && !published.Value.Any(type => EventNames.Matches(handler.Pattern, type)))
-                findings.Warnings.Add(
-                    SourceErrorKind.RuntimeWarning,
-                    span,
-                    $"the host publishes no event '{handler.Pattern}'",
-                    module.Errors.Source.Suggest(handler.Pattern, known) is { } near
-                        ? $"did you mean '{near}'?"
-                        : "this is fine if a program publishes it"
-                );
-        }
-
-        void WarnOfUnknownHook(Handler handler, Span span, string[] known)
-        {
-            string name = handler.Pattern[EventNames.HookPrefix.Length..];
-            string[] names = Array.ConvertAll(known, type => type[EventNames.HookPrefix.Length..]);
-            findings.Warnings.Add(
-                SourceErrorKind.RuntimeWarning,
-                span,
-                $"the host declares no hook '{name}'",
-                module.Errors.Source.Suggest(name, names) is { } near
-                    ? $"did you mean '{near}'?"
-                    : $"it declares {string.Join(", ", names.Take(10))}"
-            );
+                Reject(span, "only the main module can have handlers", "move it");
+            else if (
+                !isKnown && (handler.IsHook || !PublishedTypes.Any(type => EventNames.Matches(handler.Pattern, type)))
+            )
+            {
+                (string message, string hint) = ExplainUnknown(handler, known);
+                findings.Warnings.Add(SourceErrorKind.RuntimeWarning, span, message, hint);
+            }
         }
     }
 
-    private static string[] DeclaredIn(string stub) =>
-        [
-            .. from line in stub.Split('\n')
-            where line.StartsWith(Declaration, StringComparison.Ordinal)
-            select line[Declaration.Length..].Split(' ')[0],
-        ];
-
-    /// <summary>Returns the signatures of the declared events to which a module subscribes; null for none.</summary>
-    public static string? FormatEvents(SourceModule module, HostFunctions? host)
+    private (string Message, string Hint) ExplainUnknown(Handler handler, string[] known)
     {
-        if (host is null or { EventSignatures: [] })
-            return null;
-        string events = Linkage.HostSignatures.FormatMethods(host.EventsOf(new HandlerReader(module).ReadAll()));
-        return events.Length == 0 ? null : events;
-    }
-
-    /// <summary>Returns the signatures of all events that a stub declares. Tests have no host to ask.</summary>
-    public static string? FormatEvents(PythonModule? stub)
-    {
-        string events = Linkage.HostSignatures.FormatMethods(
-            from line in stub?.Text.Split('\n') ?? []
-            where line.StartsWith(HostModule.EventContractStart, StringComparison.Ordinal)
-            let parts = line[HostModule.EventContractStart.Length..].TrimEnd().Split(' ', 2)
-            select (Linkage.HostSignatures.EventPrefix + parts[0], Linkage.HostSignatures.EventStart + parts[^1])
-        );
-        return events.Length == 0 ? null : events;
+        int prefix = handler.IsHook ? EventNames.HookPrefix.Length : 0;
+        string name = handler.Pattern[prefix..];
+        string[] names = Array.ConvertAll(known, type => type[prefix..]);
+        string? typo = module.Errors.Source.HintForTypo(name, names);
+        return handler.IsHook
+            ? ($"the host declares no hook '{name}'", typo ?? $"it declares {string.Join(", ", names.Take(10))}")
+            : ($"the host publishes no event '{name}'", typo ?? "this is fine if a program publishes it");
     }
 
     private List<(Handler Handler, Span Span)> Read()
@@ -152,18 +119,18 @@ internal sealed class HandlerReader(SourceModule module, ImmutableArray<Setting>
                 continue;
             if (!decorated.TryGetValue(call, out Statement.Function? function))
                 Reject(
-                    call,
+                    call.Span,
                     $"@{kind} must decorate a top-level function with a name of its own; "
                         + "check that the line starts with @, and that no later function has that name"
                 );
             else if (!Handler.IsFunction(function.Name))
-                Reject(call, $"@{kind} must decorate a top-level function whose name does not start with _");
+                Reject(call.Span, $"@{kind} must decorate a top-level function whose name does not start with _");
             else if (handlers.Count == Handler.Max)
-                Reject(call, $"a module can have {Handler.Max} subscriptions; use a pattern such as \"ticket.*\"");
+                Reject(call.Span, $"a module can have {Handler.Max} subscriptions; use a pattern such as \"ticket.*\"");
             else if ((kind == "hook" ? ReadHook(call, function.Name) : Read(call, function.Name)) is not { } handler)
                 continue;
             else if (FindConflict(handler, handlers.Select(one => one.Handler)) is { } conflict)
-                Reject(call, conflict);
+                Reject(call.Span, conflict);
             else
                 handlers.Add((handler, call.Span));
         }
@@ -176,15 +143,13 @@ internal sealed class HandlerReader(SourceModule module, ImmutableArray<Setting>
                 ? ("hook", "request")
                 : ("handler", "event");
             if (module.Names[function].IsGenerator)
-                module.Errors.Add(
-                    SourceErrorKind.TypeError,
+                Reject(
                     function.Header,
                     $"a {role} cannot contain `yield`, because nothing reads what it yields",
                     "use `return` to end it, or `await` to wait"
                 );
             if (!MayTakeEvent(function))
-                module.Errors.Add(
-                    SourceErrorKind.TypeError,
+                Reject(
                     function.Header,
                     $"a {role} gets one argument, the {argument}",
                     $"write `def {function.Name}({argument}):`"
@@ -194,7 +159,7 @@ internal sealed class HandlerReader(SourceModule module, ImmutableArray<Setting>
         {
             if (DecoratorOf(bare, module.Names.Module) is { } kind)
                 Reject(
-                    bare,
+                    bare.Span,
                     kind == "hook" ? HookUsage : "@on needs the type of the events, as in @on(\"ticket.created\")"
                 );
         }
@@ -226,23 +191,17 @@ internal sealed class HandlerReader(SourceModule module, ImmutableArray<Setting>
             );
     }
 
-    private IEnumerable<string> PublishedTypes() =>
-        module
-            .Names.Calls.Where(found => found.Call is { Function.LastName: "publish", Arguments.Length: > 0 })
-            .Select(found => _origins.StringOf(found.Call.Arguments[0].Value))
-            .OfType<string>();
-
     private string? DecoratorOf(Expression function, Scope scope) =>
-        _origins.IsOfPackage(function, scope, "on") ? "on"
-        : _origins.IsOfPackage(function, scope, "hook") ? "hook"
+        Origins.IsOfPackage(function, scope, "on") ? "on"
+        : Origins.IsOfPackage(function, scope, "hook") ? "hook"
         : null;
 
     private Handler? ReadHook(Expression.Call call, string function) =>
         call.Arguments is [{ Kind: ArgumentKind.Positional } only]
-        && _origins.StringOf(only.Value) is { } name
+        && Origins.StringOf(only.Value) is { } name
         && EventNames.IsHook(name)
             ? new Handler(EventNames.HookPrefix + name, function, HandlerKind.Own)
-            : Reject(call, HookUsage);
+            : Reject(call.Span, HookUsage);
 
     private Handler? Read(Expression.Call call, string function)
     {
@@ -250,15 +209,15 @@ internal sealed class HandlerReader(SourceModule module, ImmutableArray<Setting>
             return ReadSchedule(call, function);
         if (
             call.Arguments is not [{ Kind: ArgumentKind.Positional } first, .. var options]
-            || _origins.StringOf(first.Value) is not { } pattern
+            || Origins.StringOf(first.Value) is not { } pattern
             || !EventNames.IsPattern(pattern)
         )
             return Reject(
-                call,
+                call.Span,
                 "@on takes a literal type such as \"ticket.created\", a prefix such as \"ticket.*\", cron= or every="
             );
         if (EventNames.IsAsk(pattern))
-            return Reject(call, $"the asks of a hook reach no handler; {HookUsage}");
+            return Reject(call.Span, $"the asks of a hook reach no handler; {HookUsage}");
         (bool isPerSubject, bool isSerial) = (false, false);
         foreach (Argument option in options)
         {
@@ -267,26 +226,29 @@ internal sealed class HandlerReader(SourceModule module, ImmutableArray<Setting>
             else if (option is { Name: "serial", Value: Expression.Constant { Value: bool serial } })
                 isSerial = serial;
             else
-                return Reject(option.Value, "the options of @on are per=\"subject\" and serial=True, as literals");
+                return Reject(option.Value.Span, "the options of @on are per=\"subject\" and serial=True, as literals");
         }
         if (isSerial && !isPerSubject)
-            return Reject(call, "serial=True needs per=\"subject\": otherwise each event has an instance of its own");
+            return Reject(
+                call.Span,
+                "serial=True needs per=\"subject\": otherwise each event has an instance of its own"
+            );
         HandlerKind shared = isSerial ? HandlerKind.Serial : HandlerKind.Subject;
         return new Handler(pattern, function, isPerSubject ? shared : HandlerKind.Own);
     }
 
     private Handler? ReadSchedule(Expression.Call call, string function)
     {
-        var reader = new ScheduleReader(module, _origins, settings);
+        var reader = new ScheduleReader(module, Origins, settings);
         Handler? handler = reader.Read(call, function);
         if (reader.Problem is { } problem)
             InvalidSchedule ??= (problem, [.. reader.UsedSettings]);
         return handler;
     }
 
-    private Handler? Reject(Expression place, string message)
+    private Handler? Reject(Span place, string message, string? hint = null)
     {
-        module.Errors.Add(SourceErrorKind.TypeError, place.Span, message);
+        module.Errors.Add(SourceErrorKind.TypeError, place, message, hint);
         return null;
     }
 }

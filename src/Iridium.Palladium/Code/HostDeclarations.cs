@@ -120,12 +120,9 @@ internal sealed partial class HostDeclarations(Func<string, SourceModule?> findI
             }
             foreach (Statement.Function function in body.OfType<Statement.Function>())
                 Functions[function.Name] = (function, TypeOf(function.Signature.Returns));
-            foreach (string line in text.Split('\n'))
+            foreach (string line in HostModule.CommentsOf(text, HandlerReader.Declaration))
             {
-                if (
-                    line.StartsWith(HandlerReader.Declaration, StringComparison.Ordinal)
-                    && line[HandlerReader.Declaration.Length..].Split(" has the data ", 2) is [var type, var data]
-                )
+                if (line.Split(" has the data ", 2) is [var type, var data])
                     Events.Add((type, Parse(data) is [Statement.Evaluation hint] ? TypeOf(hint.Value) : null));
             }
         }

@@ -32,11 +32,8 @@ internal static class HostModule
     {
         var start = new Span(0, 0);
         ImmutableArray<ImportedName> natives = [.. Natives.Select(one => new ImportedName(one, AliasOf(one), start))];
-        ILookup<string, string> contracts = (
-            from line in source.Split('\n')
-            where line.StartsWith(ContractStart, StringComparison.Ordinal)
-            select line[ContractStart.Length..].TrimEnd().Split(' ', 2)
-        ).ToLookup(parts => parts[0], parts => $"\n{parts[^1]}");
+        ILookup<string, string> contracts = ContractsOf(source, ContractStart)
+            .ToLookup(one => one.Name, one => $"\n{one.Text}");
         return new Module([
             // As in any stub, an annotation can name a class that comes later.
             new Statement.ImportFrom("__future__", 0, [new ImportedName("annotations", null, start)], start),
@@ -50,9 +47,8 @@ internal static class HostModule
     }
 
     /// <summary>Returns the signatures of the methods of host objects; null if the stub declares none.</summary>
-    public static string? MethodsOf(Module stub, string source)
-    {
-        string methods = HostSignatures.FormatMethods(
+    public static string? MethodsOf(Module stub, string source) =>
+        HostSignatures.Format(
             from type in stub.Body.OfType<Statement.Class>()
             from assignment in type.Body.OfType<Statement.Assignment>()
             where assignment is { Targets: [Expression.Name { Id: ClassName }], Value: Expression.Constant }
@@ -62,8 +58,20 @@ internal static class HostModule
                 SignatureOf(method.Signature.Parameters.Skip(1), source)
             )
         );
-        return methods.Length == 0 ? null : methods;
-    }
+
+    /// <summary>Returns the signatures of all events that a stub declares.</summary>
+    public static IEnumerable<(string Name, string Signature)> EventsOf(string source) =>
+        ContractsOf(source, EventContractStart)
+            .Select(one => (HostSignatures.EventPrefix + one.Name, HostSignatures.EventStart + one.Text));
+
+    /// <summary>Returns the rest of each line of a stub that has a given start.</summary>
+    public static IEnumerable<string> CommentsOf(string source, string start) =>
+        from line in source.Split('\n')
+        where line.StartsWith(start, StringComparison.Ordinal)
+        select line[start.Length..];
+
+    private static IEnumerable<(string Name, string Text)> ContractsOf(string source, string start) =>
+        CommentsOf(source, start).Select(line => line.TrimEnd().Split(' ', 2)).Select(parts => (parts[0], parts[^1]));
 
     private static string SignatureOf(IEnumerable<Parameter> parameters, string source)
     {

@@ -37,13 +37,35 @@ internal sealed class LibraryCheck(
         "__spec__",
     ];
 
-    private readonly bool _usesPath = importer.Names.GlobalUses.Exists(use => use is { Name: "sys", Member: "path" });
+    /// <summary>The attributes that exist only on CPython's frames, code objects and classes.</summary>
+    private static readonly HashSet<string> Internals =
+    [
+        "f_lasti",
+        "tb_lasti",
+        "co_code",
+        "co_consts",
+        "co_names",
+        "__sizeof__",
+        "__basicsize__",
+        "__itemsize__",
+        "__flags__",
+        "__dictoffset__",
+        "__weakrefoffset__",
+        "__getformat__",
+        "co_lines",
+        "co_positions",
+        "co_stacksize",
+        "co_lnotab",
+        "co_linetable",
+        "cr_origin",
+    ];
+
+    private readonly bool _usesPath = importer.Names.Attributes.Exists(use =>
+        use.Attribute is (Expression.Name { Id: "sys" }, "path", _)
+    );
     private readonly HashSet<string> _read = [.. importer.Names.TopLevel.SelectMany(statement => statement.Reads)];
 
-    /// <summary>The imports to omit, because their targets are missing and unused.</summary>
-    private readonly HashSet<object> _unused = new(ReferenceEqualityComparer.Instance);
     private readonly HashSet<string> _missingModules = [];
-    private readonly HashSet<string> _entryPoints = [];
     private readonly HashSet<int> _reported = [];
     private readonly Dictionary<string, string?> _modulesOfNames = [];
     private readonly Dictionary<Scope, bool> _called = [];
@@ -54,13 +76,11 @@ internal sealed class LibraryCheck(
     private int _missing;
 
     /// <summary>The functions that events start.</summary>
-    public IEnumerable<Handler> Handlers { get; init; } = [];
+    public HashSet<string> EntryPoints { get; init; } = [];
 
-    /// <returns>The imports to omit.</returns>
-    public IReadOnlySet<object> Run()
+    public void Run()
     {
         _read.UnionWith(own.NamesUsedFrom(importer.Name));
-        _entryPoints.UnionWith(Handlers.Select(handler => handler.Function));
         RecordExternalUses();
         if (findings.IsImported)
             findings.Placeholders.UnionWith(Placeholders.FindMembers(importer));
@@ -71,10 +91,12 @@ internal sealed class LibraryCheck(
         }
         foreach (UnsupportedUse use in importer.Names.Unsupported.Where(use => IsCalled(use.Scope)))
             findings.Add(SourceErrorKind.TypeError, use.Span, ErrorMessages.NotSupported(use.What), use.Instead);
-        foreach (NameRead inside in importer.Names.InternalsUses)
-            Check(inside);
-        foreach (GlobalUse use in importer.Names.GlobalUses)
-            Check(use);
+        foreach (FoundCall call in importer.Names.Calls)
+            CheckForbidden(call);
+        foreach (FoundAttribute use in importer.Names.Attributes)
+            CheckInternal(use);
+        foreach (FoundAttribute use in importer.Names.Attributes)
+            CheckMember(use);
         // A module can have any name, as after `from os import path`, or be imported in a function.
         var origins = new Origins(importer, IsPythonName);
         foreach ((Expression.Attribute attribute, Scope scope) in importer.Names.Attributes)
@@ -88,12 +110,10 @@ internal sealed class LibraryCheck(
         // Check all functions, because those that the program never calls can be called by the host.
         foreach (FoundCall call in importer.Names.Calls)
             calls.Check(call);
-        var unsupported = new UnsupportedApiCheck(importer, findings, own, IsPythonName, IsCalled);
-        unsupported.Run(_reported);
+        new UnsupportedApiCheck(importer, findings, own, origins, IsCalled).Run(_reported);
         if (host?.MissingGrants is { } missingGrants)
             ProgramGrantCheck.Run(importer, findings, missingGrants);
         own.UsedMembers.UnionWith(importer.Names.Members);
-        return _unused;
     }
 
     /// <summary>A function that only another module calls still counts as called.</summary>
@@ -116,12 +136,10 @@ internal sealed class LibraryCheck(
             own.NamesUsedFrom(source)
                 .UnionWith(from.Names.Where(part => used.Contains(part.BoundName)).Select(part => part.Name));
         }
-        foreach (GlobalUse use in importer.Names.GlobalUses)
+        foreach ((Expression.Attribute attribute, Scope scope) in importer.Names.Attributes)
         {
-            if (use is not { Member: { } member, Part: null } || use.Scope.Find(use.Name) is not null)
-                continue;
-            if (IsCalled(use.Scope) && ModuleOf(use.Name) is { } source)
-                own.NamesUsedFrom(source).Add(member);
+            if (ModuleOf(attribute.Value, scope) is { } source && IsCalled(scope))
+                own.NamesUsedFrom(source).Add(attribute.Id);
         }
     }
 
@@ -232,7 +250,7 @@ internal sealed class LibraryCheck(
         bool isTopLevelImport = bound is not null && import.Scope.Kind == ScopeKind.Module;
         bool isInImportedTopLevel = isTopLevelImport && findings.IsImported;
         if (isUnused && (IsStandard(import, part) || MissingModules.IsPrivate(ModuleNamedBy(import, part))))
-            _unused.Add(part);
+            findings.UnusedImports.Add(part);
         else if (!guards.Handles(kind, span) && isInImportedTopLevel && IsStandard(import, part))
         {
             findings.Placeholders.Add(part);
@@ -269,19 +287,25 @@ internal sealed class LibraryCheck(
 
     private HashSet<object> Unconditional => field ??= new(importer.Tree.Body, ReferenceEqualityComparer.Instance);
 
-    /// <summary>Checks for calls of forbidden functions and for members that a library module lacks.</summary>
-    private void Check(GlobalUse use)
+    private void CheckForbidden(FoundCall use)
     {
-        if (use.Scope.Find(use.Name) is not null || !(IsCalled(use.Scope) || IsOfHost(use)))
+        if (use.Call.Function is not Expression.Name(var name, _) || use.Scope.Find(name) is not null)
             return;
-        NameUse inModule = importer.Names.Module.UseOf(use.Name);
-        if (use.Member is null)
-        {
-            if ((inModule & NameUse.Bound) == 0 && ForbiddenFunctions.MessageFor(use.Name) is { } message)
-                findings.Add(SourceErrorKind.PermissionError, use.Span, message);
-        }
-        else if (ModuleOf(use.Name) is { } named && IsLibrary(named))
-            CheckMember(use.Part is null ? named : $"{named}.{use.Part}", use.Member, use.Span);
+        bool isBuiltIn = (importer.Names.Module.UseOf(name) & NameUse.Bound) == 0;
+        if (IsCalled(use.Scope) && isBuiltIn && ForbiddenFunctions.MessageFor(name) is { } message)
+            findings.Add(SourceErrorKind.PermissionError, use.Call.Span, message);
+    }
+
+    /// <summary>Checks a member of a module, or of a part of one, as in <c>os.path.join</c>.</summary>
+    private void CheckMember(FoundAttribute use)
+    {
+        (Expression owner, string member, Span span) = use.Attribute;
+        var part = owner as Expression.Attribute;
+        if (ModuleOf(part?.Value ?? owner, use.Scope) is not { } module)
+            return;
+        // A host module is checked in every function, because the host can call any of them.
+        if ((IsCalled(use.Scope) || find(module) is { IsHostProvided: true }) && IsLibrary(module))
+            CheckMember(part is null ? module : $"{module}.{part.Id}", member, span);
     }
 
     private void CheckMember(string module, string member, Span span)
@@ -292,15 +316,16 @@ internal sealed class LibraryCheck(
         findings.Add(SourceErrorKind.AttributeError, span, message, HintForMember(module, member));
     }
 
-    /// <summary>A host module is checked in every function, because the host can call any of them.</summary>
-    private bool IsOfHost(GlobalUse use) =>
-        use.Member is not null && ModuleOf(use.Name) is { } module && find(module) is { IsHostProvided: true };
-
-    private void Check(NameRead inside)
+    private void CheckInternal(FoundAttribute use)
     {
-        string message = ErrorMessages.InternalsUnavailable(inside.Name);
-        if (IsCalled(inside.Scope) && !importer.Names.OptionalMembers.Contains(inside.Name))
-            findings.Add(SourceErrorKind.AttributeError, inside.Span, message, MissingModules.Internals);
+        (_, string name, Span span) = use.Attribute;
+        if (Internals.Contains(name) && IsCalled(use.Scope) && !importer.Names.OptionalMembers.Contains(name))
+            findings.Add(
+                SourceErrorKind.AttributeError,
+                span,
+                ErrorMessages.InternalsUnavailable(name),
+                MissingModules.Internals
+            );
     }
 
     /// <returns>Null for a module that is not granted, because the message says what to do.</returns>
@@ -316,24 +341,23 @@ internal sealed class LibraryCheck(
             return MissingModules.HintForMemberOf(module, member)
                 ?? (UnsupportedApis.Has(module, member) ? ErrorMessages.OnlyInPython : Misspelling(module, member));
         string[] known = [.. stub.Tree.Body.OfType<Statement.Function>().Select(function => function.Name)];
-        return importer.Errors.Source.Suggest(member, known) is { } near
-            ? $"did you mean '{near}'?"
-            : $"the host has {string.Join(", ", known)}";
+        return importer.Errors.Source.HintForTypo(member, known) ?? $"the host has {string.Join(", ", known)}";
     }
 
     private string? Misspelling(string module, string member)
     {
         IEnumerable<string> known = find(module)?.PublicNames() ?? StandardLibrary.Instance.Modules[module].Keys;
-        return findings.Count < MaxSuggestions && importer.Errors.Source.Suggest(member, known) is { } near
-            ? $"did you mean '{near}'?"
-            : null;
+        return findings.Count < MaxSuggestions ? importer.Errors.Source.HintForTypo(member, known) : null;
     }
 
-    /// <summary>Returns the module that a name always refers to, or null.</summary>
-    private string? ModuleOf(string name)
+    /// <summary>Returns the module that an expression always refers to, or null.</summary>
+    private string? ModuleOf(Expression owner, Scope scope) =>
+        owner is Expression.Name(var name, _) && scope.Find(name) is null
+            ? _modulesOfNames.GetOrAdd(name, FindModuleOf)
+            : null;
+
+    private string? FindModuleOf(string name)
     {
-        if (_modulesOfNames.TryGetValue(name, out string? known))
-            return known;
         // `import os` and `import os.path` bind the same name.
         var meanings = new HashSet<string?>();
         foreach (TopLevelStatement binding in importer.Names.Binding[name])
@@ -342,7 +366,7 @@ internal sealed class LibraryCheck(
                 meanings.Add(null);
             meanings.UnionWith(binding.ImportedModules[name].Select(module => module.BoundModule));
         }
-        return _modulesOfNames[name] = meanings.Count == 1 ? meanings.First() : null;
+        return meanings.Count == 1 ? meanings.First() : null;
     }
 
     private bool IsPythonName(string module) => find(module) is not { IsHostProvided: true } && IsLibrary(module);
@@ -446,7 +470,7 @@ internal sealed class LibraryCheck(
 
     private bool IsEntryPoint(Scope function) =>
         function.Parent?.Frame.Kind == ScopeKind.Module
-        && (_entryPoints.Contains(function.Name) || MayBeCalledByNode && Handler.IsFunction(function.Name));
+        && (EntryPoints.Contains(function.Name) || MayBeCalledByNode && Handler.IsFunction(function.Name));
 
     /// <summary>Whether a library module lacks a member that the program neither tests for nor imports.</summary>
     private bool LacksMember(string module, string member) =>

@@ -62,8 +62,8 @@ internal sealed class Place(object syntax, Place? parent, Scope scope)
                 .. Read([.. one.Clauses.SelectMany(clause => clause.Conditions), one.Element, one.Value], names[one]),
             ],
             Expression.Named one => [.. Read([one.Value]), .. Assign([one.Target])],
-            Expression.Sequence or Expression.Starred when IsTarget => Assign(OperandsOf((Expression)syntax)),
-            _ => Read(OperandsOf((Expression)syntax)),
+            Expression.Sequence or Expression.Starred when IsTarget => Assign(((Expression)syntax).Children()),
+            _ => Read(((Expression)syntax).Children()),
         };
 
     private IEnumerable<Place> Read(IEnumerable<object?> parts, Scope? inner = null) =>
@@ -100,31 +100,6 @@ internal sealed class Place(object syntax, Place? parent, Scope scope)
             Statement.Try one => one.Handlers.Select(handler => handler.Type),
             Statement.With one => one.Items.Select(item => item.Context),
             Statement.Match one => [one.Subject, .. one.Cases.Select(branch => branch.Guard)],
-            _ => [],
-        };
-
-    private static IEnumerable<Expression?> OperandsOf(Expression expression) =>
-        expression switch
-        {
-            Expression.Format one => one
-                .Parts.OfType<FormatPart.Field>()
-                .SelectMany(part => new[] { part.Value, part.Specification }),
-            Expression.Attribute one => [one.Value],
-            Expression.Subscript one => [one.Value, one.Index],
-            Expression.Slice one => [one.Lower, one.Upper, one.Step],
-            Expression.Call one => [one.Function, .. one.Arguments.Select(argument => argument.Value)],
-            Expression.Unary one => [one.Operand],
-            Expression.Binary one => [one.Left, one.Right],
-            Expression.Boolean one => one.Operands,
-            Expression.Comparison one => [one.First, .. one.Steps.Select(step => step.Right)],
-            Expression.Conditional one => [one.Test, one.Then, one.Else],
-            Expression.Sequence one => one.Items,
-            Expression.Set one => one.Items,
-            Expression.Dict one => one.Items.SelectMany(item => new[] { item.Key, item.Value }),
-            Expression.Starred one => [one.Value],
-            Expression.Await one => [one.Value],
-            Expression.Yield one => [one.Value],
-            Expression.YieldFrom one => [one.Value],
             _ => [],
         };
 }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Library;
 using Iridium.Palladium.Library.Modules.Programs;
+using Iridium.Palladium.Linkage;
 using Iridium.Palladium.Names;
 using Iridium.Vm.Image;
 using Iridium.Vm.Values;
@@ -33,9 +34,6 @@ internal sealed class ProgramCompiler(Func<string, PythonModule?> find, ProgramF
 
     /// <summary>The modules in discovery order, which determines their indexes in the image.</summary>
     private readonly List<SourceModule> _found = [];
-
-    /// <summary>Unused imports of what CPython has and the library lacks. They compile to nothing.</summary>
-    private readonly HashSet<object> _unused = new(ReferenceEqualityComparer.Instance);
 
     private readonly Dictionary<SourceModule, Findings> _findings = [];
 
@@ -98,11 +96,10 @@ internal sealed class ProgramCompiler(Func<string, PythonModule?> find, ProgramF
                 Files = files,
                 IsAlwaysImported = hasTests || required.Contains(module.Name),
             };
-            Handler[] handlers = HandlerReader.Of(module);
-            _unused.UnionWith(
-                new LibraryCheck(module, findings, Find, own, host, hasTests) { Handlers = handlers }.Run()
-            );
-            HandlerReader.Check(module, findings, maySubscribe: !isImported || tests is not null, FindEvents);
+            Handler[] handlers = module.Handlers.ReadAll();
+            HashSet<string> started = [.. handlers.Select(handler => handler.Function)];
+            new LibraryCheck(module, findings, Find, own, host, hasTests) { EntryPoints = started }.Run();
+            module.Handlers.Check(findings, maySubscribe: !isImported || tests is not null, FindEvents);
             WarnOfReplacedCopies(module, findings);
             bool isDeployed = tests is null && (handlers.Length > 0 || host is { IsOfNode: true });
             FindMistakes(module, handlers, host, isDeployed, hasTests);
@@ -115,9 +112,12 @@ internal sealed class ProgramCompiler(Func<string, PythonModule?> find, ProgramF
         ImmutableArray<SourceError> errors = Errors();
         if (!errors.IsEmpty)
             return new Compilation(null, errors, warnings) { Connections = [.. _connections] };
-        main.Signatures = tests is null
-            ? HandlerReader.FormatEvents(main, host)
-            : HandlerReader.FormatEvents(FindEvents());
+        // Tests have no host to ask, so they get all events that the stub declares.
+        main.Signatures = HostSignatures.Format(
+            tests is null
+                ? host?.EventsOf(main.Handlers.ReadAll()) ?? []
+                : HostModule.EventsOf(FindEvents()?.Text ?? "")
+        );
         byte[] image = Write(explainsAsserts: tests is not null);
         if (image.Length > Vm.Isa.Limits.MaxImageBytes)
             throw new ProgramTooLargeException(
@@ -337,7 +337,7 @@ internal sealed class ProgramCompiler(Func<string, PythonModule?> find, ProgramF
             var context = new ModuleContext(image, i == 0 ? 0 : i + 1, module, StarNames)
             {
                 AccumulatesGlobals = true,
-                UnusedImports = _unused,
+                UnusedImports = _findings.GetValueOrDefault(module)?.UnusedImports ?? [],
                 Settings = module.SettingSites,
                 Placeholders = _findings.GetValueOrDefault(module)?.Placeholders ?? [],
                 IsSubmodule = IsSubmodule,

@@ -52,6 +52,9 @@ internal sealed class SourceModule(string name, Module tree, NameTable names, Er
 
     public ImmutableArray<Setting> Settings => [.. SettingSites.Select(site => site.Setting)];
 
+    /// <summary>The subscriptions, with the defaults of the settings. Reading them reports their errors.</summary>
+    public HandlerReader Handlers => field ??= new(this, Settings);
+
     public static SourceModule Read(
         string name,
         SourceText source,
@@ -66,7 +69,7 @@ internal sealed class SourceModule(string name, Module tree, NameTable names, Er
         // A group from another program keeps its class only if that exists before the group arrives.
         bool usesGroups = GroupWords.Any(word => source.Text.Contains(word, StringComparison.Ordinal));
         if (name != GroupModule && usesGroups)
-            tree = WithBuiltIns(tree, GroupModule, "BaseExceptionGroup", "ExceptionGroup");
+            tree = WithGroups(tree);
         if (shape is not null)
             tree = ShapedModule.Of(tree, shape);
         NameTable names = NameTable.Build(tree, ErrorsForNames(errors), isOfLibrary, sharesGlobals);
@@ -76,6 +79,10 @@ internal sealed class SourceModule(string name, Module tree, NameTable names, Er
     /// <summary>Reads the source that an image has of one of the program's own modules.</summary>
     public static SourceModule Read(ModuleCode code) =>
         Read(code.Name, new SourceText(code.Source!, code.File), code.IsPackage);
+
+    /// <summary>Reads all of a program's own modules whose sources its image has.</summary>
+    public static IEnumerable<SourceModule> ReadAll(ProgramCode program) =>
+        program.Modules.Where(code => code is { IsLibrary: false, Source: not null }).Select(Read);
 
     /// <summary>After syntax errors, only the module's imports can be determined reliably.</summary>
     private static ErrorList ErrorsForNames(ErrorList errors) => errors.Count == 0 ? errors : new(errors.Source);
@@ -136,20 +143,17 @@ internal sealed class SourceModule(string name, Module tree, NameTable names, Er
         };
     }
 
-    /// <summary>
-    /// Imports built-ins that are written in Python in internal modules. Most programs do not need them.
-    /// </summary>
-    private static Module WithBuiltIns(Module tree, string module, params string[] builtIns)
+    /// <summary>Imports the exception groups: built-ins that are in Python, and that few programs need.</summary>
+    private static Module WithGroups(Module tree)
     {
         static bool MustComeFirst(Statement statement) =>
             statement is Statement.Evaluation(Expression.Constant, _) or Statement.ImportFrom { Module: "__future__" };
         int place = tree.Body.TakeWhile(MustComeFirst).Count();
         Span span =
             place < tree.Body.Length ? new Span(tree.Body[place].Span.Start, tree.Body[place].Span.Start) : default;
-        ImmutableArray<ImportedName> names = [.. builtIns.Select(name => new ImportedName(name, null, span))];
-        return new Module(
-            tree.Body.Insert(place, new Statement.ImportFrom(module, 0, names, span) { IsImplied = true })
-        );
+        ImportedName[] names = [new("BaseExceptionGroup", null, span), new("ExceptionGroup", null, span)];
+        var import = new Statement.ImportFrom(GroupModule, 0, [.. names], span) { IsImplied = true };
+        return new Module(tree.Body.Insert(place, import));
     }
 
     /// <summary>
@@ -205,11 +209,9 @@ internal sealed class SourceModule(string name, Module tree, NameTable names, Er
             || LibrarySources.KindOf(package.Module).HasFlag(ModuleKind.Package);
         if (IsLibrary || !isPackage)
             return [];
-        if (_parts.TryGetValue(package.Module, out string[]? known))
-            return known;
-        return _parts[package.Module] = [
-            .. Names.Members.Where(member => LibrarySources.Find($"{package.Module}.{member}") is not null),
-        ];
+        return _parts.GetOrAdd(package.Module, name =>
+            [.. Names.Members.Where(member => LibrarySources.Find($"{name}.{member}") is not null)]
+        );
     }
 
     /// <summary>

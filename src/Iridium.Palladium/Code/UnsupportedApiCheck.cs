@@ -14,13 +14,11 @@ internal sealed class UnsupportedApiCheck(
     SourceModule module,
     Findings findings,
     UserDefinedNames own,
-    Func<string, bool> isOfLibrary,
+    Origins origins,
     Func<Scope, bool> isCalled
 )
 {
     private bool? _usesExternalObjects;
-
-    private Origins Origins => field ??= new Origins(module, isOfLibrary);
 
     private HashSet<string> Imported =>
         field ??= [
@@ -31,7 +29,7 @@ internal sealed class UnsupportedApiCheck(
         ];
 
     private HashSet<string?> Bases =>
-        field ??= [.. module.Names.Scopes.Select(scope => Origins.OfClass(scope)?.TrimEnd(Origins.Derived))];
+        field ??= [.. module.Names.Scopes.Select(scope => origins.OfClass(scope)?.TrimEnd(Origins.Derived))];
 
     /// <param name="reported">The end positions of the module members that were already reported.</param>
     public void Run(IReadOnlySet<int> reported)
@@ -63,12 +61,12 @@ internal sealed class UnsupportedApiCheck(
     private void Check(Expression.Attribute attribute, Scope scope, bool isCall)
     {
         string name = attribute.Id;
-        string? owner = Origins.Of(attribute.Value, scope)?.TrimEnd('(', ')');
+        string? owner = origins.Of(attribute.Value, scope)?.TrimEnd('(', ')');
         if (owner is not null && UnsupportedApis.Has(owner, name))
         {
             bool isOfBase =
                 attribute.Value is Expression.Call { Function: Expression.Name { Id: "super" } }
-                && Origins.OfClass(scope.Parent) == owner + Origins.Derived;
+                && origins.OfClass(scope.Parent) == owner + Origins.Derived;
             bool mayBeMade = own.HasDynamicAttributes && Bases.Contains(owner);
             bool mayBeReplaced =
                 owner is "sys.stdin" or "sys.stdout" or "sys.stderr"
@@ -95,7 +93,7 @@ internal sealed class UnsupportedApiCheck(
     /// <summary>The library has no docstrings. Code that only copies them between functions is unaffected.</summary>
     private void CheckDocstring(Expression.Attribute attribute, Scope scope)
     {
-        if (Origins.Of(attribute.Value, scope) is not { } owner || owner.AsSpan().ContainsAny('(', Origins.Derived))
+        if (origins.Of(attribute.Value, scope) is not { } owner || owner.AsSpan().ContainsAny('(', Origins.Derived))
             return;
         bool isOfLibrary =
             owner.Split('.') is not ["builtins", var name, ..] || StandardLibrary.Instance.BuiltIns.ContainsKey(name);
@@ -112,7 +110,7 @@ internal sealed class UnsupportedApiCheck(
     {
         if (
             UnsupportedApis.OwnersOf(method.Name).Count == 0
-            || Origins.OfClass(body)?.TrimEnd(Origins.Derived) is not { } owner
+            || origins.OfClass(body)?.TrimEnd(Origins.Derived) is not { } owner
         )
             return;
         bool isIgnored = UnsupportedApis.Has(owner, method.Name) && !Origins.IsAbstract(owner);
@@ -124,7 +122,7 @@ internal sealed class UnsupportedApiCheck(
     {
         if (
             call.Arguments.All(argument => argument.Name is null)
-            || Origins.Of(call.Function, scope) is not { } function
+            || origins.Of(call.Function, scope) is not { } function
         )
             return;
         int dot = function.LastIndexOf('.');
@@ -174,7 +172,7 @@ internal sealed class UnsupportedApiCheck(
         {
             Argument argument = call.Arguments[index];
             bool isEncoding = argument.Name is null ? index == place : argument.Name == "encoding";
-            if (!isEncoding || Origins.StringOf(argument.Value) is not { } name)
+            if (!isEncoding || origins.StringOf(argument.Value) is not { } name)
                 continue;
             bool isUnusable = Codecs.IsMissing(name) || place > 0 && IsBinaryCodec(name);
             bool callsLibrary = place > 0 || !own.Has(function);

@@ -28,8 +28,11 @@ internal static class HostSignatures
 
     public static bool IsEvent(string name) => name.StartsWith(EventPrefix, StringComparison.Ordinal);
 
-    public static string FormatMethods(IEnumerable<(string Name, string Signature)> methods) =>
-        string.Join("\n\n", methods.Select(method => $"{method.Name}\n{method.Signature}".TrimEnd()));
+    /// <summary>Returns the documentation that has the signatures of methods or events; null for none.</summary>
+    public static string? Format(IEnumerable<(string Name, string Signature)> methods) =>
+        string.Join("\n\n", methods.Select(method => $"{method.Name}\n{method.Signature}".TrimEnd())) is [_, ..] text
+            ? text
+            : null;
 
     /// <summary>Returns a version's signatures by the qualified names of their functions.</summary>
     public static IReadOnlyDictionary<string, string> Of(ProgramCode program) => TableOf(program).ByName;

@@ -57,16 +57,11 @@ internal sealed partial class NameCollector
             Require(Imports.ImportModule, attribute.Id);
         table.Attributes.Add(new FoundAttribute(attribute, _scope));
         NoteAttribute(attribute.Value, attribute.Id);
-        if (InternalsUses.Contains(attribute.Id))
-            table.InternalsUses.Add(new NameRead(attribute.Id, _scope, attribute.Span));
-        if (attribute.Value is Expression.Attribute { Value: Expression.Name package } part)
-            table.GlobalUses.Add(new GlobalUse(package.Id, attribute.Id, _scope, attribute.Span, part.Id));
         if (attribute.Value is not Expression.Name owner)
             return;
         if (attribute.Id == "open" && owner.Id.Contains("builtin", StringComparison.Ordinal))
             Require("io", attribute.Id);
         table.UseMember(owner.Id, attribute.Id);
-        table.GlobalUses.Add(new GlobalUse(owner.Id, attribute.Id, _scope, attribute.Span));
         table.Reads.Add(new NameRead(owner.Id, _scope, owner.Span));
         Read(owner.Id);
     }
@@ -74,10 +69,7 @@ internal sealed partial class NameCollector
     private void VisitArguments(Expression.Call call)
     {
         if (call.Function is Expression.Name function)
-        {
-            table.GlobalUses.Add(new GlobalUse(function.Id, null, _scope, call.Span));
             NoteReflection(function.Id, call);
-        }
         if (call.Function is Expression.Name or Expression.Attribute)
             table.Calls.Add(new FoundCall(call, _scope));
         NoteClass(call.Function);
@@ -102,39 +94,12 @@ internal sealed partial class NameCollector
                 break;
             case Expression.Boolean boolean:
                 NoteGuards(boolean);
-                Visit(boolean.Operands);
-                break;
-            case Expression.Sequence sequence:
-                Visit(sequence.Items);
-                break;
-            case Expression.Set set:
-                Visit(set.Items);
                 break;
             case Expression.Format format:
                 Visit(format);
-                break;
-            case Expression.Slice slice:
-                Visit(slice.Lower);
-                Visit(slice.Upper);
-                Visit(slice.Step);
-                break;
-            case Expression.Comparison comparison:
-                Visit(comparison.First);
-                foreach (ComparisonStep step in comparison.Steps)
-                    Visit(step.Right);
-                break;
+                return;
             case Expression.Conditional conditional:
                 NoteGuards(conditional);
-                Visit(conditional.Test);
-                Visit(conditional.Then);
-                Visit(conditional.Else);
-                break;
-            case Expression.Dict dict:
-                foreach (DictItem item in dict.Items)
-                {
-                    Visit(item.Key);
-                    Visit(item.Value);
-                }
                 break;
             case Expression.Named named:
                 VisitNamed(named);
@@ -147,20 +112,16 @@ internal sealed partial class NameCollector
                 break;
             case Expression.Await await:
                 CheckAwait(await.Span);
-                Visit(await.Value);
                 break;
-            case Expression.Yield yield:
-                VisitYield(yield.Span);
-                Visit(yield.Value);
+            case Expression.YieldFrom when _scope.IsAsync:
+                errors.Add(expression.Span, ErrorMessages.YieldFromInAsync);
                 break;
-            case Expression.YieldFrom yield:
-                if (_scope.IsAsync)
-                    errors.Add(yield.Span, ErrorMessages.YieldFromInAsync);
-                else
-                    VisitYield(yield.Span);
-                Visit(yield.Value);
+            case Expression.Yield or Expression.YieldFrom:
+                VisitYield(expression.Span);
                 break;
         }
+        foreach (Expression? child in expression.Children())
+            Visit(child);
     }
 
     private void Visit(ImmutableArray<Expression> items)

@@ -12,28 +12,6 @@ internal sealed partial class NameCollector
     /// <summary>Keeps a literal of arbitrary length from being recorded as a module name.</summary>
     private const int MaxImportedLength = 100;
 
-    private static readonly HashSet<string> InternalsUses =
-    [
-        "f_lasti",
-        "tb_lasti",
-        "co_code",
-        "co_consts",
-        "co_names",
-        "__sizeof__",
-        "__basicsize__",
-        "__itemsize__",
-        "__flags__",
-        "__dictoffset__",
-        "__weakrefoffset__",
-        "__getformat__",
-        "co_lines",
-        "co_positions",
-        "co_stacksize",
-        "co_lnotab",
-        "co_linetable",
-        "cr_origin",
-    ];
-
     private readonly HashSet<string> _importedModules = [];
 
     /// <summary>The members imported from the <c>types</c> module, by local name.</summary>

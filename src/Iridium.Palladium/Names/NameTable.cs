@@ -35,9 +35,6 @@ internal sealed class NameTable(Scope module, Guards guards)
 
     public List<TopLevelStatement> TopLevel { get; } = [];
 
-    /// <summary>Calls of names, and attribute accesses on names.</summary>
-    public List<GlobalUse> GlobalUses { get; } = [];
-
     /// <summary>Every place where a name is read.</summary>
     public List<NameRead> Reads { get; } = [];
 
@@ -58,9 +55,6 @@ internal sealed class NameTable(Scope module, Guards guards)
     /// The attributes that the program sets, or probes with <c>hasattr</c> or <c>getattr</c>. They need not exist.
     /// </summary>
     public HashSet<string> OptionalMembers { get; } = [];
-
-    /// <summary>Uses of attributes that exist only on CPython's frames, code objects and classes.</summary>
-    public List<NameRead> InternalsUses { get; } = [];
 
     /// <summary>
     /// The scope key of each type parameter bound and default. A separate key is needed because a lambda is already the

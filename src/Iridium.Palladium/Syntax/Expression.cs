@@ -10,6 +10,35 @@ internal abstract record Expression(Span Span)
     public string? LastName => (this as Name)?.Id ?? (this as Attribute)?.Id;
 
     /// <summary>
+    /// Returns the expressions directly inside, with null for an omitted one. An expression that opens a scope or binds
+    /// a name has none, because its parts are not all plain reads.
+    /// </summary>
+    public IEnumerable<Expression?> Children() =>
+        this switch
+        {
+            Format one => one
+                .Parts.OfType<FormatPart.Field>()
+                .SelectMany(part => new[] { part.Value, part.Specification }),
+            Attribute one => [one.Value],
+            Subscript one => [one.Value, one.Index],
+            Slice one => [one.Lower, one.Upper, one.Step],
+            Call one => [one.Function, .. one.Arguments.Select(argument => argument.Value)],
+            Unary one => [one.Operand],
+            Binary one => [one.Left, one.Right],
+            Boolean one => one.Operands,
+            Comparison one => [one.First, .. one.Steps.Select(step => step.Right)],
+            Conditional one => [one.Test, one.Then, one.Else],
+            Sequence one => one.Items,
+            Set one => one.Items,
+            Dict one => one.Items.SelectMany(item => new[] { item.Key, item.Value }),
+            Starred one => [one.Value],
+            Await one => [one.Value],
+            Yield one => [one.Value],
+            YieldFrom one => [one.Value],
+            _ => [],
+        };
+
+    /// <summary>
     /// A number (<c>long</c>, <c>BigInteger</c>, <c>double</c>, <c>Complex</c>), a <c>string</c>, a <c>byte[]</c>, a
     /// <c>bool</c>, <see cref="Syntax.Ellipsis"/>, or null for None.
     /// </summary>

@@ -16,10 +16,10 @@ internal sealed class HostUses
     private readonly Token[] _tokens;
     private readonly int[] _starts;
 
-    private HostUses(ProgramCode program, ModuleCode code)
+    private HostUses(ProgramCode program, SourceModule module)
     {
         _program = program;
-        _module = SourceModule.Read(code);
+        _module = module;
         _origins = new Origins(_module, _ => true);
         _tokens = Array.FindAll(Lexer.Tokenize(new ErrorList(Source)), token => token.Kind >= TokenKind.Name);
         _starts = Array.ConvertAll(_tokens, token => token.Span.Start);
@@ -41,11 +41,7 @@ internal sealed class HostUses
     public Dictionary<int, string> Lines { get; }
 
     public static HostUses[] Of(ProgramCode program) =>
-        [
-            .. program
-                .Modules.Where(code => code is { IsLibrary: false, Source: not null })
-                .Select(code => new HostUses(program, code)),
-        ];
+        [.. SourceModule.ReadAll(program).Select(module => new HostUses(program, module))];
 
     public string TextOf(Span span) => Source.Text[span.Start..span.End];
 

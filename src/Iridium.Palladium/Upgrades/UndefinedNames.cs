@@ -39,8 +39,7 @@ internal static class UndefinedNames
     /// <summary>Returns the undefined names of each module, by the module's name.</summary>
     private static ILookup<string, SourceError> FindAll(ProgramCode program)
     {
-        IEnumerable<ModuleCode> own = program.Modules.Where(module => module is { IsLibrary: false, Source: not null });
-        SourceModule[] modules = [.. own.Select(SourceModule.Read)];
+        SourceModule[] modules = [.. SourceModule.ReadAll(program)];
         // A platform's prelude, or an assignment to `builtins`, can give any module any name.
         if (program.ModulesByName.ContainsKey(ShapedModule.Prelude) || modules.Any(AddsBuiltIns))
             modules = [];

@@ -55,7 +55,7 @@ internal sealed record ImageSummary(
             [.. ProgramUpgrades.MigrationsOf(image)]
         )
         {
-            Handlers = source is null ? "" : Handler.Format(HandlerReader.Of(source)),
+            Handlers = Handler.Format(source?.Handlers.ReadAll() ?? []),
             Settings = source?.Settings ?? [],
             Events =
                 image.Values is { } program && module.Length == 0
