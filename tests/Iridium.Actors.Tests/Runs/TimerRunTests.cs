@@ -211,6 +211,46 @@ public sealed class TimerRunTests : EventTest
         await ExpectAsync("tick", Cancelled, Waiting, Skipped, Waiting);
     }
 
+    [Theory]
+    [InlineData("delete")]
+    [InlineData("disable")]
+    [InlineData("close")]
+    public async Task A_successors_timer_for_the_same_date_has_a_run_of_its_own(string how)
+    {
+        await DeployAsync("app", Dated("send(remind, 'Ada', at=datetime(2099, 1, 1, tzinfo=UTC))"));
+        await PublishAsync("go", subject: "9");
+        await ExpectAsync("remind", Waiting);
+        await (
+            how switch
+            {
+                "delete" => Instance.DeleteAsync(),
+                "disable" => Client.GetDeploymentHandle("app").SetStateAsync(DeploymentState.Disabled),
+                _ => PublishAsync(how, subject: "9"),
+            }
+        );
+        await ExpectAsync("remind", Cancelled);
+        await Client.GetDeploymentHandle("app").SetStateAsync(DeploymentState.Active);
+
+        await PublishAsync("go", subject: "9");
+
+        RunDescription[] handlers = await ExpectAsync("go", Succeeded, Succeeded);
+        RunDescription[] timers = await ExpectAsync("remind", Cancelled, Waiting);
+        Assert.Equal(handlers.Select(run => run.Event), timers.Select(run => run.Event));
+    }
+
+    [Fact]
+    public async Task A_schedule_that_gets_its_former_times_back_leaves_their_run_cancelled()
+    {
+        await DeployAsync("app", Dated("schedule(remind, 'Ada', cron=f'0 0 {event.data} 1 *')"));
+
+        foreach (int day in (int[])[1, 2, 1])
+            await PublishAsync("go", day, "9");
+
+        RunDescription[] handlers = await ExpectAsync("go", Succeeded, Succeeded, Succeeded);
+        RunDescription[] timers = await ExpectAsync("remind", Cancelled, Cancelled, Waiting);
+        Assert.Equal(handlers.Select(run => run.Event), timers.Select(run => run.Event));
+    }
+
     [Fact]
     public async Task A_schedule_that_a_restore_brings_back_gets_a_new_run()
     {
@@ -468,6 +508,9 @@ public sealed class TimerRunTests : EventTest
         Assert.Contains("ZeroDivisionError", (await ExpectAsync("take", RunStatus.Failed))[0].Reason);
         await ExpectCallAsync("take", "Ada");
     }
+
+    private static string Dated(string timer) =>
+        $"{Booking}from datetime import UTC, datetime\n@on('go', per='subject')\ndef go(event): {timer}";
 
     private async Task UpgradeAsync(string source)
     {

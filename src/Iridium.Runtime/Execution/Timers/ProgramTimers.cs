@@ -57,8 +57,9 @@ internal sealed class ProgramTimers(
     /// <summary>Adds a timer that has its time, in place of the one that has its number.</summary>
     public void Add(ScheduledCall timer)
     {
+        // A number and a date recur, as in a successor. The key must not, or an earlier event's run would wait again.
         if (timer.Call.Run == 0 && events is { ListsTimers: true })
-            timer.Call.Run = ProgramRun.KeyOf(timer: timer.Number, due: timer.Due);
+            timer.Call.Run = ProgramRun.KeyOf(timer.Call.HandlerRun, timer.SetBy, timer.Number, timer.Due);
         if (schedule.RemoveTimer(timer.Number) is { } replaced && replaced.Call.Run != timer.Call.Run)
             Drop(replaced, "Its schedule was set to other times.");
         schedule.AddTimer(timer);
@@ -108,6 +109,7 @@ internal sealed class ProgramTimers(
             if (replaced is not null && replaced.Recurrence.HasSameTimes(rule))
             {
                 timer.Due = replaced.Due;
+                timer.Call.Run = replaced.Call.Run;
                 rule.Occurrence = replaced.Recurrence.Occurrence;
             }
             else
