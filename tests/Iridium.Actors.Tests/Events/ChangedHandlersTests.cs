@@ -231,6 +231,44 @@ public sealed class ChangedHandlersTests : EventTest
         await NotesAsync(expected);
     }
 
+    [Fact]
+    public async Task A_timer_waits_for_such_an_event_although_a_later_one_has_passed_it_before_the_deploy()
+    {
+        const string Reminder = """
+            def ring(): note('ring')
+            def ping(): pass
+            @on('set', per='subject')
+            def arm(event): send(ring, after=3); note('set')
+
+            """;
+        FakeTimeProvider time = await RestartWithClockAsync();
+        await ForceAsync(Reminder + HandlerOf("paid", ""));
+        await PauseAsync();
+        await PublishAsync("go", 1, "a");
+        await DelayAsync("paid");
+        await ResumeAsync();
+        await PublishAsync("go", 2, "b");
+        await NotesAsync("paid 2");
+        await PublishAsync("set", subject: "a");
+        await NotesAsync("set");
+        await ForceAsync(Reminder + HandlerOf("paid", ", per='subject'"));
+
+        // Each call wakes the instance, which then reads its inbox for the timer.
+        for (int second = 0; second < 6; second++)
+        {
+            time.Advance(TimeSpan.FromSeconds(1));
+            await Client.GetProgram("app", "a").Call("ping");
+        }
+        await MakeDueAsync("paid");
+
+        await Until(() =>
+        {
+            time.Advance(TimeSpan.FromMilliseconds(10));
+            return Notes.Count == 2;
+        });
+        await NotesAsync("paid 1", "ring");
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -24,7 +24,7 @@ internal sealed class InboxCheck(CatalogRow row, StepInputs inputs, ActivationTi
             return;
         _isReading = host.Milliseconds >= _nextReadAt;
         if (_isReading)
-            host.ReadNextEvent(row.EventPosition);
+            host.ReadNextEvent(row.FirstPosition);
         else
             timers.ContinueAfter(TimeSpan.FromMilliseconds(_nextReadAt - host.Milliseconds));
     }

@@ -82,6 +82,13 @@ internal sealed class CatalogRow(
         set => (field, _lowestPosition) = (value, Math.Min(value, _lowestPosition));
     }
 
+    /// <summary>The version whose handlers that event was sent for.</summary>
+    public int EventVersion { get; set; }
+
+    /// <summary>No event is queued before this position. A deploy can move one there that has been plain.</summary>
+    public long FirstPosition =>
+        EventVersion < Math.Max(activation.Template.Version, activation.Upgrade?.Version ?? 0) ? 0 : EventPosition;
+
     /// <inheritdoc cref="Step.Failures"/>
     public FailureState Failures { get; private set; } = record.Failures;
 

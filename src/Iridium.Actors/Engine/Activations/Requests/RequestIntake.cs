@@ -29,8 +29,8 @@ internal sealed class RequestIntake(
         activation.HasPreferredNode |= request.Body is MoveTo;
         if (request.Body is FailuresClosed)
             row.NoteRepair();
-        if (request.Body is Invoke { Event.Position: var position })
-            row.EventPosition = position;
+        if (request.Body is Invoke { Event: { } mark })
+            (row.EventPosition, row.EventVersion) = (mark.Position, mark.Version);
         if (request.Body is CheckCall check)
             host.AskAgain(check.Message);
         if ((FindRejection(request) ?? Enqueue(requester, isStarting)) is { } rejection)
