@@ -221,16 +221,18 @@ internal static class PlacementPolicy
         string alias = view.Self.Profile.Alias;
         if (!needs.AreMet && request.Body is MoveTo move && move.Node == alias)
             return Fail(FailureKind.Rejected, $"Node {alias} cannot serve the host calls of '{request.Program}'.");
-        // Each activation would end for this request, and the next would be placed here again.
+        Peer? preferred = needs.PreferredNode is { } name ? view.Find(name) : null;
+        // Each activation would end for either of these requests, and the next would be placed here again.
         if (request.Body is MoveTo overtaken && needs.PreferredNode is { } later && later != overtaken.Node)
             return Fail(FailureKind.Rejected, $"A later move has sent '{request.Program}' to node {later}.");
+        if (request.Body is MoveTo lost && preferred is { IsAvailable: false })
+            return Fail(FailureKind.Rejected, $"Node {lost.Node} has become unavailable. Choose another node.");
         Peer[] hosts = [.. view.Hosts.Where(peer => IsCandidate(peer, request, needs))];
         if (hosts.Length == 0)
             hosts = [.. view.Hosts.Where(peer => peer.Profile.Id == request.Declined?.Fallback)];
         // If no node can start workers, the program is tried anyway, and shows the reason.
         if (Array.Exists(hosts, peer => !peer.Profile.CannotStartWorkers))
             hosts = Array.FindAll(hosts, peer => !peer.Profile.CannotStartWorkers);
-        Peer? preferred = needs.PreferredNode is { } name ? view.Find(name) : null;
         Peer? target =
             preferred is not null && hosts.Contains(preferred) ? preferred
             : Gather(request, needs.DedicatedPrograms, hosts, view.Self) is { } home ? home
