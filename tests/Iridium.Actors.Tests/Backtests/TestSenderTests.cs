@@ -88,5 +88,57 @@ public sealed class TestSenderTests : EventTest
         Assert.Equal(4, await Client.ListRunsAsync().CountAsync());
     }
 
+    [Fact]
+    public async Task Of_two_simultaneous_runs_that_must_not_overlap_one_is_refused()
+    {
+        FaultyStore faults = await RestartWithFaultsAsync();
+        await DeployAsync("app", "@on(every=86400)\nasync def alone(event): await until(lambda: False)");
+        var held = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        faults.After = HoldFirstPublication(held);
+        Task first = SenderTo("app").RunNowAsync("alone");
+        await held.Task;
+
+        await Assert.ThrowsAsync<ArgumentException>(() => SenderTo("app").RunNowAsync("alone"));
+
+        Released.SetResult();
+        await first;
+        await RunsAsync(RunStatus.Waiting, 1);
+    }
+
+    [Fact]
+    public async Task An_event_that_is_erased_while_it_is_copied_does_not_come_back()
+    {
+        FaultyStore faults = await RestartWithFaultsAsync();
+        await PublishAsync("go", "secret", "ada");
+        await DeployAsync("app", HandlerOf("go", ""));
+        long number = (await ListPublishedAsync().SingleAsync()).Number;
+        var held = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        faults.Before = HoldFirstPublication(held);
+        Task copy = SenderTo("app").SendCopyAsync(number);
+        await held.Task;
+
+        await Client.EraseSubjectAsync("ada");
+        Released.SetResult();
+
+        await Assert.ThrowsAsync<ArgumentException>(() => copy);
+        Assert.Empty(await ListPublishedAsync().ToArrayAsync());
+    }
+
+    [Fact]
+    public async Task A_full_or_moved_tenant_gets_no_test()
+    {
+        await DeployAsync("app", HandlerOf("go", ""));
+        await Client.ExportAsync(Stream.Null, new ExportOptions { Move = true });
+        await Assert.ThrowsAsync<ProgramSuspendedException>(() => SenderTo("app").SendSampleAsync("go"));
+
+        await StartNodeAsync();
+        await DeployAsync("app", HandlerOf("go", ""));
+        await Host.Tenants.SetLimitsAsync(Client.Tenant, new TenantLimits { MaxStoredBytes = 1 });
+        await Assert.ThrowsAsync<QuotaExceededException>(() => SenderTo("app").SendSampleAsync("go"));
+    }
+
+    private Func<FaultyStore.Operation, Task> HoldFirstPublication(TaskCompletionSource held) =>
+        operation => operation.Name == "publish" && held.TrySetResult() ? Released.Task : Task.CompletedTask;
+
     private TestSender SenderTo(string name) => new(Client.Tenant, name, Client.Context, CancellationToken.None);
 }

@@ -119,14 +119,11 @@ internal sealed class EventPublisher(
     /// A run that publishes, or that waits for an event, must be able to finish, or such runs could fill the quota for
     /// good. The queued events count toward the ceiling, or a script or a client could add any number.
     /// </remarks>
-    private static async Task RequireRoomAsync(
-        ProgramStore store,
-        string tenant,
-        StoredEvent published,
-        long bytes,
-        long limit
-    )
+    public static async Task RequireRoomAsync(ProgramStore store, Tenant owner, StoredEvent published)
     {
+        if (owner.Limits.MaxStoredBytes is not { } limit)
+            return;
+        (string tenant, long bytes) = (owner.Name, EventLog.RowBytes + published.CalculateSize());
         try
         {
             await RequireAsync(IsOfProgram(published) ? StorageCount.CeilingOf(limit) : limit).ConfigureAwait(false);
@@ -197,7 +194,6 @@ internal sealed class EventPublisher(
     {
         ProgramStore store = await session.GetAsync().ConfigureAwait(false);
         Tenant owner = await tenants.GetAsync(tenant).ConfigureAwait(false);
-        long? maxStoredBytes = owner.Limits.MaxStoredBytes;
         foreach (
             (Pending pending, StoredEvent published) in batch.Where(one =>
                 one.Pending is { IsAdmitted: false, Task.IsCompleted: false }
@@ -206,8 +202,7 @@ internal sealed class EventPublisher(
         {
             try
             {
-                if (maxStoredBytes is { } limit)
-                    await RequireRoomAsync(store, tenant, published, pending.Bytes, limit).ConfigureAwait(false);
+                await RequireRoomAsync(store, owner, published).ConfigureAwait(false);
                 pending.IsAdmitted = true;
             }
             catch (QuotaExceededException full)

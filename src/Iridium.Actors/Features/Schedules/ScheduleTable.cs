@@ -190,24 +190,29 @@ internal sealed class ScheduleTable(SqlDatabase database, EventLog log)
             return published;
         });
 
-    /// <summary>Counts an event that is about to be published among the occurrences of a function.</summary>
+    /// <summary>Counts an event that the transaction stores among the occurrences of a function.</summary>
     /// <returns>False if an occurrence would be skipped now, because earlier ones have not ended.</returns>
-    public Task<bool> TryAdmitAsync(string tenant, string name, string function, string eventId, DateTimeOffset now) =>
-        database.WriteAsync(tenant, "publish", async transaction =>
-        {
-            long id = await TenantTable.LockAsync(transaction, tenant) ?? 0;
-            (Subscriber? subscriber, ScheduleState[] schedules) = await ReadAsync(transaction, id, name, now);
-            if (Array.Find(schedules, one => one.Function == function) is not { } schedule)
-                return true;
-            List<UnfinishedOccurrence> runs = ReadUnfinished(transaction, Db.Hidden(id), name, schedule).Rows;
-            await transaction.FlushAsync();
-            if (runs.Count >= subscriber!.Schedules.First(one => one.Function == function).MaxUnfinished)
-                return false;
-            long[] hashes = [.. runs.Select(one => one.IdHash), EventIdentity.HashOf(eventId)];
-            schedules = [.. schedules.Select(one => one.Function == function ? one with { Unfinished = hashes } : one)];
-            Write(transaction, id, name, subscriber, schedules);
+    public static async ValueTask<bool> TryAdmitAsync(
+        SqlTransaction transaction,
+        long tenant,
+        EventRoute route,
+        string eventId,
+        DateTimeOffset now
+    )
+    {
+        (string name, string function) = (route.Deployment, route.Function);
+        (Subscriber? subscriber, ScheduleState[] schedules) = await ReadAsync(transaction, tenant, name, now);
+        if (Array.Find(schedules, one => one.Function == function) is not { } schedule)
             return true;
-        });
+        List<UnfinishedOccurrence> runs = ReadUnfinished(transaction, Db.Hidden(tenant), name, schedule).Rows;
+        await transaction.FlushAsync();
+        if (runs.Count >= subscriber!.Schedules.First(one => one.Function == function).MaxUnfinished)
+            return false;
+        long[] hashes = [.. runs.Select(one => one.IdHash), EventIdentity.HashOf(eventId)];
+        schedules = [.. schedules.Select(one => one.Function == function ? one with { Unfinished = hashes } : one)];
+        Write(transaction, tenant, name, subscriber, schedules);
+        return true;
+    }
 
     /// <returns>A disabled deployment is no subscriber, and has no schedules.</returns>
     private static async ValueTask<(Subscriber?, ScheduleState[])> ReadAsync(
