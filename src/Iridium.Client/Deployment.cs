@@ -229,6 +229,9 @@ public sealed record DeployOptions
     /// </summary>
     internal DateTimeOffset? CatchUpSince { get; init; }
 
+    /// <summary>The stored draft that is deployed, and goes with the commit of the version; otherwise null.</summary>
+    internal long? DraftRevision { get; init; }
+
     /// <summary>The version of the recipe whose source is deployed; null for any other source.</summary>
     internal int? RecipeVersion { get; init; }
 }

@@ -40,6 +40,7 @@ internal sealed record DeploymentDraft(
         (deployer ?? new()) with
         {
             ExpectedVersion = BaseVersion,
+            DraftRevision = Revision,
             Note = deployer?.Note ?? Note,
             Settings = Settings,
             Arguments = Arguments,

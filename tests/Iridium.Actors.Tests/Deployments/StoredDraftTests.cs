@@ -78,6 +78,31 @@ public sealed class StoredDraftTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_draft_goes_with_the_commit_that_deploys_it()
+    {
+        var faults = new FaultyStore();
+        await _node.DisposeAsync();
+        _node = await TestNode.StartAsync(_store.Location, build: iridium => faults.Install(iridium, _store.Location));
+        DraftHandle handle = Client.GetDraftHandle("shop");
+        DeploymentDraft draft = await handle.SaveAsync(new("pass", "shop.py"), new(), ifMatch: null, default);
+        faults.After = operation => operation.Name == "deploy" ? FaultyStore.Refuse(operation) : Task.CompletedTask;
+
+        await Assert.ThrowsAsync<StoreUnavailableException>(() => handle.DeployAsync(draft.Revision, new(), default));
+
+        Assert.Equal((1, 0), (_store.Count("iridium_deployment"), _store.Count("iridium_draft")));
+    }
+
+    [Fact]
+    public async Task A_moved_tenant_takes_no_version_that_its_archive_would_lack()
+    {
+        await _node.DeployAsync("shop", "pass", "acme");
+        await Client.ExportAsync(new ExportOptions { Move = true });
+
+        await Assert.ThrowsAsync<ProgramSuspendedException>(() => _node.DeployAsync("shop", "x = 1", "acme"));
+        await Assert.ThrowsAsync<ProgramSuspendedException>(() => _node.DeployAsync("new", "pass", "acme"));
+    }
+
+    [Fact]
     public async Task A_draft_goes_with_its_deployment()
     {
         await _node.DeployAsync("shop", "pass", "acme");

@@ -112,14 +112,13 @@ public sealed class DeletionTests : StoreTest
     {
         DeploymentRecord cart = await DeployAsync("cart");
         await Store.Pauses.BeginMoveAsync(Tenant);
-        DeploymentRecord later = await DeployAsync("later");
 
         Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Creation(NewProgram("cart/a", of: cart))));
-        Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Creation(NewProgram("later/a", of: later))));
+        await Assert.ThrowsAsync<ProgramSuspendedException>(() => DeployAsync("later"));
 
         await Store.Pauses.EndTransferAsync(Tenant);
-        await CreateAsync("later/a", of: later);
-        await CreateAsync("last/a", of: await DeployAsync("last"));
+        await CreateAsync("cart/a", of: cart);
+        await CreateAsync("later/a", of: await DeployAsync("later"));
     }
 
     [Fact]

@@ -403,6 +403,9 @@ internal sealed record DeploymentRecord(
     /// <summary>The <see cref="DeployOptions.CatchUpSince"/> of a version that is added. It is not read back.</summary>
     public DateTimeOffset? CatchUpSince { get; init; }
 
+    /// <summary>The <see cref="DeployOptions.DraftRevision"/> of a version that is added.</summary>
+    public long? DraftRevision { get; init; }
+
     /// <inheritdoc cref="Deployment.RecipeProblem"/>
     public string? RecipeProblem { get; init; }
 

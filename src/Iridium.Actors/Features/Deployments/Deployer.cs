@@ -160,6 +160,7 @@ internal sealed class Deployer(
             Handlers = template.StoredHandlers is { } handlers ? Handler.Format(Handler.Parse(handlers)) : null,
             RecipeVersion = template.RecipeVersion,
             CatchUpSince = options.CatchUpSince,
+            DraftRevision = options.DraftRevision,
         };
         cancellationToken.ThrowIfCancellationRequested();
         string rollback = template.RolledBackTo > 0 ? $", a rollback to version {template.RolledBackTo}" : "";

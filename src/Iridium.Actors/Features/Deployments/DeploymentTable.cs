@@ -66,6 +66,7 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
             if (locked is not { } tenant)
                 return false;
             await ImportTable.RequireNoneAsync(transaction, deployment.Tenant);
+            await PauseTable.RequireNoTransferAsync(transaction, deployment.Tenant);
             await DeletionJobs.RequireNoneAsync(transaction, deployment.Tenant, name);
             if (version == 1 && await DeploymentNames.IsTakenAsync(transaction, tenant, name))
                 return false;
@@ -85,6 +86,10 @@ internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options
             );
             SqlText isPrevious = $"tenant = {tenant} AND name = {name} AND version = {version - 1}";
             transaction.Add($"UPDATE iridium_deployment SET stall = NULL WHERE {isPrevious} AND stall IS NOT NULL");
+            if (deployment.DraftRevision is { } draft)
+                transaction.Add(
+                    $"DELETE FROM iridium_draft WHERE tenant = {tenant} AND name = {name} AND revision = {draft}"
+                );
             RecipeTable.ForgetEarlierOffers(transaction, tenant, name);
             await ScheduleTable.AlignAsync(transaction, tenant, name, deployment.DeployedAt);
             await new Redeliveries(database).CatchUpAsync(transaction, tenant, deployment);

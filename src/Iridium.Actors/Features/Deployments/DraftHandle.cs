@@ -154,6 +154,7 @@ internal sealed class DraftHandle(IridiumClient client, string name)
         Deployment deployed = await client
             .DeployAsync(name, draft.ToSource(), draft.ToOptions(options), cancellationToken)
             .ConfigureAwait(false);
+        // A draft that changes nothing has had no commit.
         await ForgetAsync(revision).ConfigureAwait(false);
         return deployed;
     }

@@ -172,8 +172,8 @@ internal sealed class DraftTable(SqlDatabase database)
                     > 0
             )
             .ConfigureAwait(false);
-        if (isDeleted)
-            database.Storage.NoteChange(tenant);
+        // A deploy may have deleted it.
+        database.Storage.NoteChange(tenant);
         return isDeleted;
     }
 
