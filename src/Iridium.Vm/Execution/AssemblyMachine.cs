@@ -12,6 +12,8 @@ namespace Iridium.Vm.Execution;
 /// </summary>
 public sealed class AssemblyMachine : Machine
 {
+    private static readonly double[] UnusedFloats = new double[InstructionSet.RegisterCount];
+
     internal int Index;
     internal int[] IntegerFile = [];
     internal double[] FloatFile = [];
@@ -67,7 +69,8 @@ public sealed class AssemblyMachine : Machine
     public ReadOnlySpan<int> Registers => EnsureIntegers();
 
     /// <summary>The 32 registers of the F64 instructions.</summary>
-    public ReadOnlySpan<double> FloatRegisters => EnsureFloats();
+    /// <remarks>Reading must not allocate them, because a snapshot would then have other bytes.</remarks>
+    public ReadOnlySpan<double> FloatRegisters => FloatFile is [] ? UnusedFloats : FloatFile;
 
     /// <summary>The result of the last comparison.</summary>
     public bool EqualFlag => Flag;
