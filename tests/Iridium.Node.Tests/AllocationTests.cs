@@ -9,6 +9,7 @@ using Iridium.AspNetCore;
 using Iridium.Dashboard;
 using Iridium.Mcp;
 using Iridium.Palladium;
+using Iridium.Runtime.Debugger;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Routing;
@@ -187,7 +188,7 @@ public sealed class AllocationTests(ITestOutputHelper output) : IAsyncLifetime, 
         ProgramHandle program = Client.GetProgram("plain", "long");
         for (int call = 0; call < 10; call++)
             await program.CallAsync<string>("keep", [Repeat("a", Size)]);
-        List<IProgramHistory> open = [await program.OpenHistoryAsync()];
+        List<HistoryHandle> open = [await program.OpenHistoryAsync()];
         long before = GC.GetTotalMemory(forceFullCollection: true);
 
         while (open.Count < 20)

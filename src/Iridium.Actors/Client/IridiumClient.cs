@@ -24,6 +24,7 @@ using Iridium.Actors.Features.Secrets;
 using Iridium.Actors.Features.Webhooks;
 using Iridium.Palladium;
 using Iridium.Palladium.Library.Modules.Programs;
+using Iridium.Runtime.Debugger;
 using Deployer = Iridium.Actors.Features.Deployments.Deployer;
 
 namespace Iridium.Actors.Client;
@@ -363,7 +364,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
 
     /// <summary>Opens the journal of a copy that has failed in a backtest of this tenant.</summary>
     /// <returns>Null if its tenant, or a subject that has reached it, is no longer in the store.</returns>
-    public async Task<IProgramHistory?> OpenHistoryAsync(FailedCopy copy, CancellationToken cancellationToken)
+    public async Task<HistoryHandle?> OpenHistoryAsync(FailedCopy copy, CancellationToken cancellationToken)
     {
         (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         var queries = new BacktestQueries(store.Database, tenant);

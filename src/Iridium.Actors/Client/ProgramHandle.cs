@@ -15,6 +15,7 @@ using Iridium.Client.Http;
 using Iridium.Palladium;
 using Iridium.Palladium.Library.Modules.Files;
 using Iridium.Palladium.Queries;
+using Iridium.Runtime.Debugger;
 
 namespace Iridium.Actors.Client;
 
@@ -184,7 +185,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     /// Loads a copy of a durable program that can move through its retained history. The program is not affected.
     /// </summary>
     /// <exception cref="ProgramRejectedException">The program is unnamed, or its history is corrupt.</exception>
-    public async Task<IProgramHistory> OpenHistoryAsync(CancellationToken cancellationToken = default)
+    public async Task<HistoryHandle> OpenHistoryAsync(CancellationToken cancellationToken = default)
     {
         ProgramRecord record = await FindNamedAsync("have a history", cancellationToken).ConfigureAwait(false);
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
+using Iridium.Runtime.Debugger;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -15,7 +16,7 @@ internal static class TimelinePages
     {
         (long position, int seen) = ParseCursor(request.Text(Page.After));
 
-        IProgramHistory history = await program.OpenHistoryAsync(request.Cancellation);
+        HistoryHandle history = await program.OpenHistoryAsync(request.Cancellation);
         var rest = WithCursors(history.GetTimeline(request.Cancellation))
             .SkipWhile(one => one.Position > position || (one.Position == position && one.Count <= seen));
         var page = await Page.TakeAsync(

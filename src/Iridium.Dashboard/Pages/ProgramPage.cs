@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Iridium.Runtime.Debugger;
 using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
@@ -146,7 +147,7 @@ internal static class ProgramPage
         Visit visit,
         ProgramDescription program,
         string part,
-        Func<IProgramHistory, CancellationToken, T> read
+        Func<HistoryHandle, CancellationToken, T> read
     )
         where T : class
     {

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using Iridium.Actors.Features.Backtests;
+using Iridium.Runtime.Debugger;
 
 namespace Iridium.Dashboard.Web;
 
@@ -39,11 +40,11 @@ internal sealed class FailedCopies
     }
 
     /// <summary>Lends the history of the copy that a request names to a function, on a pool thread.</summary>
-    public async Task<T> UseAsync<T>(Visit visit, Func<IProgramHistory, T> use)
+    public async Task<T> UseAsync<T>(Visit visit, Func<HistoryHandle, T> use)
     {
         FailedCopy copy = Find(visit.Caller.Tenant, visit.Text("copy") ?? "")
             ?? throw Visit.NotFound("This server does not have that draft's run. Show the plan or choose Run again.");
-        IProgramHistory history = await visit.Client.OpenHistoryAsync(copy, visit.Cancellation)
+        HistoryHandle history = await visit.Client.OpenHistoryAsync(copy, visit.Cancellation)
             ?? throw Visit.NotFound("The data of that run has been removed. Show the plan or choose Run again.");
         return await Task.Run(() => use(history), visit.Cancellation);
     }

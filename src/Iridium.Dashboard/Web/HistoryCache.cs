@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Iridium.Runtime.Debugger;
 
 namespace Iridium.Dashboard.Web;
 
@@ -21,7 +22,7 @@ internal sealed class HistoryCache
     private FairCache<Entry> _entries = NewCache();
     private ITimer? _expiry;
 
-    private sealed record Entry(ProgramDescription Program, IProgramHistory History)
+    private sealed record Entry(ProgramDescription Program, HistoryHandle History)
     {
         private readonly long _loadedAt = Stopwatch.GetTimestamp();
 
@@ -43,7 +44,7 @@ internal sealed class HistoryCache
         IridiumClient client,
         ProgramDescription program,
         long? position,
-        Func<IProgramHistory, T> use,
+        Func<HistoryHandle, T> use,
         CancellationToken cancellationToken
     )
     {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Iridium.AspNetCore;
+using Iridium.Runtime.Debugger;
 
 namespace Iridium.Dashboard.Web;
 
@@ -64,7 +65,7 @@ internal sealed record Visit(
 
     /// <inheritdoc cref="HistoryCache.UseAsync"/>
     /// <param name="program">Null for the copy in a backtest that the request names.</param>
-    public Task<T> UseHistoryAsync<T>(ProgramDescription? program, long? position, Func<IProgramHistory, T> use) =>
+    public Task<T> UseHistoryAsync<T>(ProgramDescription? program, long? position, Func<HistoryHandle, T> use) =>
         program is null
             ? Site.FailedCopies.UseAsync(this, use)
             : Site.Histories.UseAsync(Client, program, position, use, Cancellation);

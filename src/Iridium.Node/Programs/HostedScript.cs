@@ -3,6 +3,7 @@ using Akka.Hosting;
 using Iridium.Actors;
 using Iridium.Actors.Engine.Activations;
 using Iridium.Node.Terminal;
+using Iridium.Runtime.Debugger;
 using Iridium.Vm.Execution;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -80,7 +81,7 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
     public async Task<T> RecordAsync<T>(
         ProgramImage image,
         IReadOnlyList<string> arguments,
-        Func<IProgramHistory, ProgramExit?, T> use,
+        Func<HistoryHandle, ProgramExit?, T> use,
         CancellationToken interrupted
     )
     {
@@ -94,7 +95,7 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
             Task<ProgramExit> exiting = FeedInputAsync(script, interrupted);
             await ((Task)exiting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             ProgramExit? exit = exiting.IsCanceled ? null : await exiting;
-            IProgramHistory history = await script.OpenHistoryAsync(CancellationToken.None);
+            HistoryHandle history = await script.OpenHistoryAsync(CancellationToken.None);
             if (exit is null)
                 await script.DeleteAsync(CancellationToken.None);
             return use(history, exit);

@@ -6,6 +6,7 @@ using Iridium.Node.Options;
 using Iridium.Node.Shell;
 using Iridium.Node.Text;
 using Iridium.Palladium;
+using Iridium.Runtime.Debugger;
 
 namespace Iridium.Node.Programs;
 
@@ -35,7 +36,7 @@ internal sealed class RecordedDebugCommand(DebugConsole console, PythonDependenc
         );
     }
 
-    private ExitCode Debug(string path, IProgramHistory history, ProgramExit? exit)
+    private ExitCode Debug(string path, HistoryHandle history, ProgramExit? exit)
     {
         console.Host.FreshLine();
 
@@ -59,7 +60,7 @@ internal sealed class RecordedDebugCommand(DebugConsole console, PythonDependenc
         try
         {
             await using FileStream archive = File.OpenRead(path);
-            IProgramHistory history = await new ArchivedHistory(archive).OpenAsync(program);
+            HistoryHandle history = await new ArchivedHistory(archive).OpenAsync(program);
             var debugger = new HistoryDebugger(program ?? path, history);
             _output.WriteSanitized(
                 $"The archived history covers positions {history.Start} to {history.End}. `help` lists the commands."

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using Iridium.Actors;
 using Iridium.Node.Options;
+using Iridium.Runtime.Debugger;
 using Iridium.Vm.Assembly;
 using Iridium.Vm.Execution;
 
@@ -10,7 +11,7 @@ namespace Iridium.Node.Shell;
 /// <summary>
 /// Executes the commands of <c>!debug</c> and <c>iridium debug FILE.py</c>, which move through a program's history.
 /// </summary>
-internal sealed class HistoryDebugger(string name, IProgramHistory history)
+internal sealed class HistoryDebugger(string name, HistoryHandle history)
 {
     /// <summary>Bounds the work of one step command. <c>goto</c> covers longer distances.</summary>
     private const int MaxSteps = 100_000;

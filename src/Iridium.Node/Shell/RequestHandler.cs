@@ -2,6 +2,7 @@ using System.Globalization;
 using Iridium.Actors;
 using Iridium.Actors.Engine.Diagnostics;
 using Iridium.Node.Options;
+using Iridium.Runtime.Debugger;
 
 namespace Iridium.Node.Shell;
 
@@ -108,7 +109,7 @@ internal sealed class RequestHandler(
 
     private async Task<ShellReply> OpenHistoryAsync(string program, CancellationToken token)
     {
-        IProgramHistory history = await (await ResolveAsync(program, token)).OpenHistoryAsync(token);
+        HistoryHandle history = await (await ResolveAsync(program, token)).OpenHistoryAsync(token);
         token.ThrowIfCancellationRequested();
         var debugger = _debugger = new HistoryDebugger(program, history);
         return new ShellReply.History(program, debugger.Start());

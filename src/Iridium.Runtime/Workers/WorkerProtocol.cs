@@ -304,7 +304,7 @@ internal sealed record PastRestored(RuntimeCommit Commit, bool HasLostEntries, l
 internal sealed record OpenHistory(long Session, RecordedHistory History, long Reached, long Instance, long? Position)
     : WorkerRequest;
 
-/// <summary>Calls a method of an open <see cref="IProgramHistory"/>.</summary>
+/// <summary>Calls a method of an open <see cref="Debugger.HistoryHandle"/>.</summary>
 internal sealed record UseHistory(long Session, HistoryCommand Command) : WorkerRequest;
 
 /// <summary>The answer is <see cref="HistoryMoved"/>, unless a command names another.</summary>
@@ -330,7 +330,7 @@ internal abstract record HistoryCommand
     public sealed record ReadLines(long Run, long Start, long? End) : HistoryCommand;
 }
 
-/// <summary>The properties of an <see cref="IProgramHistory"/> after a move.</summary>
+/// <summary>The properties of a <see cref="Debugger.HistoryHandle"/> after a move.</summary>
 /// <param name="Frames">
 /// Each frame without its source, and the index of that. A deep recursion would otherwise repeat a large file.
 /// </param>
@@ -350,6 +350,9 @@ internal sealed record HistoryMoved(
     public bool HasArrived { get; init; }
 
     public VariableChange? Change { get; init; }
+
+    public ImmutableArray<ProgramFrame> ListFrames() =>
+        [.. Frames.Select(one => one.Frame with { Source = Sources.ElementAtOrDefault(one.Source) ?? "" })];
 }
 
 internal sealed record VariablesRead(VariablePage Page) : WorkerResponse;

@@ -1,4 +1,5 @@
 using Iridium.Palladium;
+using Iridium.Runtime.Debugger;
 using Iridium.Vm.Assembly;
 using Microsoft.Extensions.Time.Testing;
 
@@ -197,7 +198,7 @@ public sealed class ScriptTests : IDisposable
         await till.ReadOutputAsync(follow: true)
             .FirstAsync(chunk => chunk.Text.Contains('7', StringComparison.Ordinal));
 
-        IProgramHistory history = await till.OpenHistoryAsync();
+        HistoryHandle history = await till.OpenHistoryAsync();
         Assert.Contains(history.GetVariables().Variables, variable => variable is { Name: "total", Value: "7" });
         Assert.True(history.Step(StepKind.Into, -3));
         Assert.Contains(history.GetVariables().Variables, variable => variable is { Name: "total", Value: "3" });

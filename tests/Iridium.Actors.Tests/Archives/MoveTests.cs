@@ -1,4 +1,5 @@
 using Iridium.Actors.Features.Archives;
+using Iridium.Runtime.Debugger;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Actors.Tests.Archives;
@@ -165,7 +166,7 @@ public sealed class MoveTests : IDisposable
         await copy.ImportAsync(backup.ToArray());
 
         ProgramHandle earlier = copy.GetProgram("shop", "ada");
-        IProgramHistory history = await earlier.OpenHistoryAsync();
+        HistoryHandle history = await earlier.OpenHistoryAsync();
         history.GoTo(history.End);
         Assert.Equal("['kept']", history.GetVariables().Variables.Single(one => one.Name == "notes").Value);
         await Assert.ThrowsAsync<ProgramRejectedException>(() => earlier.ResumeAsync());
@@ -257,7 +258,7 @@ public sealed class MoveTests : IDisposable
         await node.Client.GetProgram("shop", "ada").Call("note", "own");
         byte[] archive = await node.Client.ExportAsync(new ExportOptions { Program = "shop/ada" });
 
-        IProgramHistory history = await new ArchivedHistory(new MemoryStream(archive)).OpenAsync();
+        HistoryHandle history = await new ArchivedHistory(new MemoryStream(archive)).OpenAsync();
 
         history.GoTo(history.End);
         Assert.Equal("own\n", history.Output);
@@ -279,7 +280,7 @@ public sealed class MoveTests : IDisposable
             archive = await node.Client.ExportAsync();
         }
 
-        IProgramHistory history = await new ArchivedHistory(new MemoryStream(archive)).OpenAsync("shop/ada");
+        HistoryHandle history = await new ArchivedHistory(new MemoryStream(archive)).OpenAsync("shop/ada");
 
         TimelineEntry[] calls = [.. history.GetTimeline().Where(entry => entry.Kind == TimelineEntryKind.Call)];
         Assert.Equal(["note", "note", "visit"], calls.Select(call => call.Name));

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Features.Backtests;
 using Iridium.Actors.Tests.HttpRequests;
+using Iridium.Runtime.Debugger;
 using Microsoft.Extensions.DependencyInjection;
 using static Iridium.Actors.Tests.Backtests.InvoicingApplication;
 
@@ -74,7 +75,7 @@ public sealed class BacktestTests : IAsyncLifetime
         Assert.Equal((2, 3, 1), (backtest.NewlyFailingRuns, backtest.Draft.Failed, backtest.Current!.Failed));
         Assert.Contains("rules.py:7  AttributeError", rejected.Message);
         var copy = (FailedCopy)backtest.Failures[0].History!;
-        IProgramHistory history = (await _app.Client.OpenHistoryAsync(copy, CancellationToken.None))!;
+        HistoryHandle history = (await _app.Client.OpenHistoryAsync(copy, CancellationToken.None))!;
         history.GoTo(history.GetTimeline().First(entry => entry.Failure is not null));
         Assert.Contains(history.GetVariables(frame: 0).Variables, one => one is { Name: "total", Value: "7" });
         Assert.Equal(2, (await _app.DeployAsync(draft, new DeployOptions { AllowFailures = true })).Version);

@@ -248,6 +248,16 @@ public sealed class DebuggerTests
     }
 
     [Fact]
+    public void A_timeline_can_be_read_after_a_reader_was_cancelled()
+    {
+        ProgramHistory history = Run(snapshots: false);
+
+        Assert.Throws<OperationCanceledException>(() => history.GetTimeline(new(canceled: true)).First());
+
+        Assert.NotEmpty(history.GetTimeline());
+    }
+
+    [Fact]
     public void A_long_call_is_replayed_for_one_timeline_only()
     {
         DrivenProgram program = _driver.Add(

@@ -1,6 +1,7 @@
 using Iridium.Actors.Features.Deployments;
 using Iridium.Actors.Tests.Archives;
 using Iridium.Actors.Tests.Events;
+using Iridium.Runtime.Debugger;
 using Microsoft.Extensions.Time.Testing;
 using static Iridium.Tests.TestNode;
 
@@ -402,7 +403,7 @@ public sealed class SettingTests : EventTest
 
         static async Task<string> ReplayAsync(ProgramHandle program)
         {
-            IProgramHistory history = await program.OpenHistoryAsync();
+            HistoryHandle history = await program.OpenHistoryAsync();
             history.GoTo(history.End);
             return history.Output;
         }

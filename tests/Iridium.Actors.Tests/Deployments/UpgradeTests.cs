@@ -1,4 +1,5 @@
 using Iridium.Actors.Features.Deployments;
+using Iridium.Runtime.Debugger;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 
@@ -457,7 +458,7 @@ public sealed class UpgradeTests : IDisposable
             ).Message
         );
         Assert.Equal(new UpgradeSummary(0, 0, 1), await tenant.Client.UpgradeAsync("counter"));
-        IProgramHistory history = await counter.OpenHistoryAsync();
+        HistoryHandle history = await counter.OpenHistoryAsync();
         history.GoTo(history.Start);
         history.GoTo(history.End);
         Assert.Equal(history.End, history.Position);

@@ -204,7 +204,7 @@ public sealed class VersionBaseTests
         var stored = new StoredHistory([], [.. program.Journal.Entries]);
         var version = new StoredVersion(code.Template, Blob.Of(code.Image.ToBytes()));
 
-        IProgramHistory history = HistorySessions.OpenHere(
+        HistoryHandle history = HistorySessions.OpenHere(
             new RecordedHistory(program.Context.Id, [version], stored, RuntimeOptions.Default),
             reached: 0
         );

@@ -3,6 +3,7 @@ using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Features.Archives;
 using Iridium.Actors.Features.Events;
 using Iridium.Actors.Tests.Archives;
+using Iridium.Runtime.Debugger;
 using static Iridium.Tests.TestNode;
 
 namespace Iridium.Actors.Tests.Events;
@@ -88,7 +89,7 @@ public sealed class PackedInstanceTests : EventTest
             Assert.NotEqual(original, (await Store.FindWithPackedAsync(program.Id))!.Instance);
         }
 
-        IProgramHistory history = await program.OpenHistoryAsync();
+        HistoryHandle history = await program.OpenHistoryAsync();
 
         history.GoTo(history.End);
         Assert.Equal("before\nafter\n", history.Output);
@@ -197,7 +198,7 @@ public sealed class PackedInstanceTests : EventTest
         ProgramHandle program = await RunAsync();
         byte[] archive = await Client.ExportAsync(new ExportOptions { Program = program.Id.Name });
 
-        IProgramHistory history = await new ArchivedHistory(new MemoryStream(archive)).OpenAsync(program.Id.Name);
+        HistoryHandle history = await new ArchivedHistory(new MemoryStream(archive)).OpenAsync(program.Id.Name);
 
         history.GoTo(history.End);
         Assert.Equal("before\nafter\n", history.Output);

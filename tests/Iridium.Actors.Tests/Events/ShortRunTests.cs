@@ -2,6 +2,7 @@ using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Features.Archives;
 using Iridium.Actors.Features.Events;
 using Iridium.Actors.Tests.Archives;
+using Iridium.Runtime.Debugger;
 using static Iridium.Tests.TestNode;
 
 namespace Iridium.Actors.Tests.Events;
@@ -39,7 +40,7 @@ public sealed class ShortRunTests : EventTest
         ProgramHandle program = await BlockAsync();
         long billed = (await ReadJournalAsync())!.Fuel;
 
-        IProgramHistory history = await program.OpenHistoryAsync();
+        HistoryHandle history = await program.OpenHistoryAsync();
 
         history.GoTo(history.End);
         Assert.Equal("before\n", history.Output);

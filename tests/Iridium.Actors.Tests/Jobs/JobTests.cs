@@ -2,6 +2,7 @@ using Akka.Actor;
 using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Features.Deployments;
 using Iridium.Palladium;
+using Iridium.Runtime.Debugger;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
@@ -410,7 +411,7 @@ public sealed class JobTests : IAsyncLifetime
         Assert.DoesNotContain("iridium_blob.data", _store.Search(Code));
 
         node = await StartAsync();
-        IProgramHistory history = await node.Client.GetProgram("counter").OpenHistoryAsync();
+        HistoryHandle history = await node.Client.GetProgram("counter").OpenHistoryAsync();
         Assert.Equal(
             ["2", "3"],
             history.GetTimeline().Where(entry => entry.Name == "add").Select(entry => entry.Arguments).Order()

@@ -1,4 +1,5 @@
 using Iridium.Palladium;
+using Iridium.Runtime.Debugger;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Actors.Tests.Retries;
@@ -34,7 +35,7 @@ public sealed class RetryTests : RetryTestBase
         await TestNode.Until(Order, order => order is { Status: ProgramStatus.Idle, OpenFailures: 0, Version: 2 });
         await RejectedAsync(RetryRejection.NoFailure);
         Assert.Empty((await Shop.Node.Cluster.VerifyStoreAsync()).Findings);
-        IProgramHistory history = await Order.OpenHistoryAsync();
+        HistoryHandle history = await Order.OpenHistoryAsync();
         Assert.Contains(history.GetTimeline(), entry => entry.Name == "retried place(), on version 2");
     }
 

@@ -2,6 +2,7 @@ using Iridium.Actors.Engine.Store;
 using Iridium.Actors.Engine.Workers;
 using Iridium.Actors.Tests.Workers;
 using Iridium.Runtime.Backtests;
+using Iridium.Runtime.Debugger;
 
 namespace Iridium.Actors.Tests.Tenants;
 
@@ -49,7 +50,7 @@ public sealed class UsageTests
         await using TestTenant tenant = await TestTenant.CreateAsync();
         ProgramHandle program = await tenant.DeployAsync("p", Source);
         await program.Call("work");
-        IProgramHistory history = await program.OpenHistoryAsync();
+        HistoryHandle history = await program.OpenHistoryAsync();
         history.GoTo(history.Start);
         long before = await FuelAsync(tenant, "p");
 

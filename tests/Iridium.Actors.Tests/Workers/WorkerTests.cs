@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 using Iridium.Palladium;
+using Iridium.Runtime.Debugger;
 
 namespace Iridium.Actors.Tests.Workers;
 
@@ -92,7 +93,7 @@ public sealed class WorkerTests
         );
         Assert.Equal(2, await program.Call<int>("count", new JsonArguments(tree.RootElement)));
 
-        IProgramHistory history = await program.OpenHistoryAsync();
+        HistoryHandle history = await program.OpenHistoryAsync();
         TimelineEntry call = history.GetTimeline().Last(entry => entry.Name == "add");
         history.GoTo(call);
         await WorkerNode.KillAsync(node.Cluster.Status.Workers.Single(worker => worker.RunsTools).ProcessId);

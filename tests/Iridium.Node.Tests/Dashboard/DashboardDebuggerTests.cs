@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.RegularExpressions;
 using Iridium.Actors;
 using Iridium.Palladium;
+using Iridium.Runtime.Debugger;
 
 namespace Iridium.Node.Tests.Dashboard;
 
@@ -62,7 +63,7 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
             await program.CallAsync<object>("add", []);
         await program.RestoreAsync(RestorePoint.AtEntry(point));
         await program.CallAsync<object>("add", []);
-        IProgramHistory history = await program.OpenHistoryAsync();
+        HistoryHandle history = await program.OpenHistoryAsync();
 
         Assert.Equal(new VariableChange("2", "3", IsByLine: true), history.RunBackToChange("total"));
         Assert.Equal(new VariableChange("4", "2", IsByLine: false), history.RunBackToChange("total"));

@@ -26,7 +26,7 @@ internal sealed class ArchivedHistory(Stream archive)
     /// <exception cref="InvalidArchiveException">The archive is truncated, corrupt or inconsistent.</exception>
     /// <exception cref="ProgramNotFoundException">The archive has no such program.</exception>
     /// <exception cref="ProgramRejectedException">The history cannot be replayed.</exception>
-    public async Task<IProgramHistory> OpenAsync(string? name = null)
+    public async Task<HistoryHandle> OpenAsync(string? name = null)
     {
         long start = archive.Position;
         ProgramId id = await ReadHistoryAsync(name).ConfigureAwait(false);

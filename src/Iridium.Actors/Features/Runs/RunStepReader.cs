@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Iridium.Actors.Client;
+using Iridium.Runtime.Debugger;
 using Iridium.Runtime.Runs;
 
 namespace Iridium.Actors.Features.Runs;
@@ -27,7 +28,7 @@ internal sealed class RunStepReader(IridiumClient client)
         ProgramHandle program = client.GetProgram(new ProgramId(client.Tenant, listed.Program));
         try
         {
-            IProgramHistory history = await program.OpenHistoryAsync(cancellationToken).ConfigureAwait(false);
+            HistoryHandle history = await program.OpenHistoryAsync(cancellationToken).ConfigureAwait(false);
             List<RunStep> steps = await Task.Run(
                     () => Read(history, listed.Run.Key, cancellationToken),
                     cancellationToken
@@ -62,7 +63,7 @@ internal sealed class RunStepReader(IridiumClient client)
         return text.ToString().TrimEnd('\n');
     }
 
-    private List<RunStep> Read(IProgramHistory history, long key, CancellationToken cancellationToken)
+    private List<RunStep> Read(HistoryHandle history, long key, CancellationToken cancellationToken)
     {
         string call = ProgramRun.CallOf(key);
         TimelineEntry[] entries =

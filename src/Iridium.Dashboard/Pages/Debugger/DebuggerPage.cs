@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using Iridium.Runtime.Debugger;
 using Iridium.Runtime.Runs;
 using static Iridium.Dashboard.Pages.Parts;
 
@@ -10,7 +11,7 @@ namespace Iridium.Dashboard.Pages;
 /// is a link that adds <c>do</c>, and the reply names the address of the place that it led to.
 /// </summary>
 /// <param name="program">Null for a copy in a backtest.</param>
-internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, IProgramHistory history)
+internal sealed class DebuggerPage(Visit visit, ProgramDescription? program, HistoryHandle history)
 {
     /// <summary>A longer file is shown only around the current line.</summary>
     private const int MaxLines = 2000;

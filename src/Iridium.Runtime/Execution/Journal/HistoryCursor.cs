@@ -71,8 +71,6 @@ internal sealed class HistoryCursor : IEngine, IRuntimeObserver
     /// <inheritdoc cref="RuntimeMachine.Python"/>
     public PythonMachine Python => Runtime.Current.Python;
 
-    public int Version => Runtime.Version;
-
     public string Output => _output.ToString();
 
     /// <summary>Changes whenever the machine is restored, after which its objects are new ones.</summary>
