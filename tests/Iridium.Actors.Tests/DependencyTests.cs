@@ -337,8 +337,7 @@ public sealed class DependencyTests
             .Append("Execution")
             .SelectMany(folder => Uses($"../Iridium.Runtime/{folder}", $@"\bAkka\b|\bMicrosoft\.|{Impurities}"));
 
-        // The threads of a worker share the histories that debuggers have open.
-        Assert.Equal(["HistorySessions.cs"], uses.Select(use => use.Split(':')[0]).Distinct());
+        Assert.Empty(uses);
     }
 
     [Theory]

@@ -1,3 +1,4 @@
+using BitFaster.Caching.Lru;
 using Iridium.Runtime.Execution;
 using Iridium.Runtime.Workers;
 using Iridium.Vm.Execution;
@@ -15,8 +16,8 @@ internal sealed class HistorySessions(ImageCache images)
 
     private readonly TimelineCache _timelines = new();
 
-    /// <summary>The least recently used comes first. A session is not in the list while it is in use.</summary>
-    private readonly List<Session> _sessions = [];
+    /// <summary>A session is not among them while it is in use.</summary>
+    private readonly ClassicLru<long, Session> _sessions = new(MaxSessions);
 
     /// <summary>Opens a history in this process, without a worker.</summary>
     /// <exception cref="InvalidDataException">The history cannot be read.</exception>
@@ -29,24 +30,18 @@ internal sealed class HistorySessions(ImageCache images)
         ProgramHistory history = Load(request.History, request.Reached, request.Instance, engine);
         if (request.Position is { } position && position != history.Position)
             history.GoTo(position);
-        Keep(new Session(request.Session, history, engine));
+        _sessions.AddOrUpdate(request.Session, new Session(history, engine));
         return history.Describe();
     }
 
     /// <remarks>A session whose command fails is dropped, because its position is undefined.</remarks>
     public WorkerResponse Use(UseHistory request, CopyRunner copies)
     {
-        Session? session;
-        lock (_sessions)
-        {
-            session = _sessions.Find(one => one.Id == request.Session);
-            _sessions.Remove(session!);
-        }
-        if (session is null)
+        if (!_sessions.TryRemove(request.Session, out Session? session))
             return new RequestFailed(RequestFailure.UnknownHistory, "The history is not open.");
         session.Engine.Current = copies;
         WorkerResponse response = session.History.Execute(request.Command, copies.Cancellation);
-        Keep(session);
+        _sessions.AddOrUpdate(request.Session, session);
         return response;
     }
 
@@ -60,17 +55,6 @@ internal sealed class HistorySessions(ImageCache images)
         return new ProgramHistory(segments, engine, reached, _timelines, instance);
     }
 
-    private void Keep(Session session)
-    {
-        lock (_sessions)
-        {
-            _sessions.RemoveAll(one => one.Id == session.Id);
-            _sessions.Add(session);
-            if (_sessions.Count > MaxSessions)
-                _sessions.RemoveAt(0);
-        }
-    }
-
     /// <summary>A history outlives the request that has opened it, and each request pays for its own replays.</summary>
     private sealed class RequestEngine : IEngine
     {
@@ -79,5 +63,5 @@ internal sealed class HistorySessions(ImageCache images)
         public RunResult Run(Machine machine, long fuel, List<VmEffect> effects) => Current.Run(machine, fuel, effects);
     }
 
-    private sealed record Session(long Id, ProgramHistory History, RequestEngine Engine);
+    private sealed record Session(ProgramHistory History, RequestEngine Engine);
 }
