@@ -36,9 +36,7 @@ internal sealed record ProgramAnswers(ImmutableArray<RecordedAnswer> Answers, bo
         try
         {
             List<HistorySegment> segments = HistorySegment.Split(load(), stored);
-            int first = segments.Count - 1;
-            while (first > 0 && LeadsTo(segments[first - 1], segments[first]))
-                first--;
+            int first = HistorySegment.FindOldest(segments);
             ProgramAnswers read = Of(new HistoryRecording(segments[first..], copies), segments[first], functions);
             return read.Bytes <= MaxBytes ? read : Unknown;
         }
@@ -53,11 +51,6 @@ internal sealed record ProgramAnswers(ImmutableArray<RecordedAnswer> Answers, bo
             return Unknown;
         }
     }
-
-    /// <summary>Whether neither a restore nor pruned entries separate two segments.</summary>
-    private static bool LeadsTo(HistorySegment earlier, HistorySegment later) =>
-        earlier.FinalRestore is not { Retry: null }
-        && (earlier.Snapshot?.SequenceNr ?? 0) + earlier.Entries.Count == later.Snapshot?.SequenceNr;
 
     private static ProgramAnswers Of(
         HistoryRecording recording,

@@ -67,22 +67,6 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
         );
     }
 
-    /// <summary>Returns whether a replay of one segment leads to the next, and no restore has undone it.</summary>
-    private static bool Leads(HistorySegment segment, HistorySegment next) =>
-        Adjoins(segment, next) && segment.FinalRestore is null or { Retry: not null };
-
-    private static bool Adjoins(HistorySegment segment, HistorySegment next) =>
-        (segment.Snapshot?.SequenceNr ?? 0) + segment.Entries.Count == next.Snapshot!.Value.SequenceNr;
-
-    /// <summary>Returns the first of the segments that lead to the last.</summary>
-    private static int FindOldest(List<HistorySegment> segments)
-    {
-        int oldest = segments.Count - 1;
-        while (oldest > 0 && Leads(segments[oldest - 1], segments[oldest]))
-            oldest--;
-        return oldest;
-    }
-
     private RetryVerdict Decide()
     {
         ProgramContext context = images.ContextOf(request.History);
@@ -93,7 +77,7 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
             return new RetryVerdict.Repeated(new RetrySummary(done.Function, done.Call, done.Failure));
         if (request.Order.IsExcluded)
             return new RetryVerdict.Unmatched();
-        int oldest = FindOldest(segments);
+        int oldest = HistorySegment.FindOldest(segments);
         if (request.Order.Mode is RetryMode.ResumeForCaller or RetryMode.Examine)
             return DecideForCaller(context, segments, oldest);
         // Most failures are in the latest call, so the history is replayed in growing parts from there.
@@ -161,7 +145,7 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
         int first = segments.FindLastIndex(segment => Has(segment, record => record.CallAccepted?.Key == key));
         first = first < 0 ? oldest : first;
         int last = first;
-        while (last + 1 < segments.Count && Leads(segments[last], segments[last + 1]))
+        while (last + 1 < segments.Count && segments[last].LeadsTo(segments[last + 1]))
             last++;
         for (int end = first + 1; ; end = Math.Min(2 * end - first, last + 1))
         {
@@ -201,11 +185,11 @@ internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRu
 
     private RetryVerdict Build(ProgramContext context, HistoryRecording recording, FailedAttempt attempt)
     {
-        var builder = new RetryBuilder(request, context, recording, attempt, copies);
         UpgradeOffer? target = request.Target is null ? null : images.Load(request.Target);
         if (attempt.IsWaiting && request.Order.IsOfBatch && !(recording.VersionOf(attempt) < target?.Version))
             throw new RetryRefusal(RetryRejection.NoFailure, "it waits on the current version already");
-        return new RetryBuilder(request, context, recording, builder.Diagnose(target), copies).Build(target);
+        recording.Present.OmitsHeap = true;
+        return new RetryBuilder(request, context, recording, attempt, target, copies).Diagnose().Build();
     }
 
     /// <summary>

@@ -23,6 +23,7 @@ internal sealed class RetryBuilder(
     ProgramContext context,
     HistoryRecording recording,
     FailedAttempt attempt,
+    UpgradeOffer? target,
     CopyRunner copies
 )
 {
@@ -36,73 +37,77 @@ internal sealed class RetryBuilder(
 
     private RecordedItem.Ended Failure => attempt.Failure;
 
+    /// <summary>The present without its heap. It must be read before <see cref="Commit"/> ends the present.</summary>
+    private ProgramSnapshot PresentState => field ??= Present.ForkState();
+
+    private HashSet<long> InFlight => NumbersInFlight(PresentState);
+
     public static string Shorten(string text) => Excerpt.Within(text, RetrySummary.MaxText).AsStored();
 
-    /// <summary>Returns the attempt with the steps that the retry is to make again.</summary>
+    /// <summary>Returns the builder whose attempt has the steps that the retry is to make again.</summary>
     /// <remarks>
     /// An exception does not prove which step has failed. Code can raise another in place of a step's, and a timeout
     /// looks like an earlier one that was handled. So unless the exception names a step that nothing has followed, a
     /// copy decides: if it gets past the failure with every recorded error, then those were handled.
     /// </remarks>
-    public FailedAttempt Diagnose(UpgradeOffer? target)
+    public RetryBuilder Diagnose()
     {
         if (!Failure.IsFailure || attempt.FindContinuation() is not null)
-            return attempt;
+            return this;
         bool hasActed = attempt.FindLaterEffect() is not null;
         bool hasSuspect =
             attempt is { FailedSteps.Count: 0 } and ({ FollowsTimeout: true } or { LastFailures: not [] });
         if (!hasActed && !hasSuspect)
-            return attempt;
-        FailedAttempt handled = attempt.With(Blame.None);
-        if (new RetryBuilder(request, context, recording, handled, copies).GetsPastFailure(target))
+            return this;
+        RetryBuilder handled = With(Blame.None);
+        if (handled.GetsPastFailure())
             return handled;
-        return hasActed ? attempt : attempt.With(Blame.Last);
+        return hasActed ? this : With(Blame.Last);
+
+        RetryBuilder With(Blame blame) => new(request, context, recording, attempt.With(blame), target, copies);
     }
 
     /// <exception cref="RetryRefusal">The retry would repeat an effect, or take one back.</exception>
-    public RetryVerdict.Prepared Build(UpgradeOffer? target)
+    public RetryVerdict.Prepared Build()
     {
         attempt.RequireUntouched();
-        ProgramSnapshot present = ReadPresent();
-        if (present.Exit is not null || present.Ending is not null)
+        if (PresentState.Exit is not null || PresentState.Ending is not null)
             throw new RetryRefusal(RetryRejection.NotRetryable, "the program has ended");
-        HashSet<long> inFlight = NumbersInFlight(present);
-        Rehearsal rehearsal = Rehearse(present, inFlight, target, attempt.Turn);
+        Rehearsal rehearsal = Rehearse(attempt.Turn);
         // What the new code does differently belongs to the real program. On the copy, it would happen in the past.
         // But timers that have fired since must not be taken back, and a schedule would not catch up on them.
         bool hasDeparted = !Failure.IsFailure && rehearsal.Replay.Departure is not null;
         if (hasDeparted)
         {
             int turn = Math.Max(rehearsal.Replay.Departure!.Value, attempt.LastTimer);
-            rehearsal = Rehearse(present, inFlight, target, Math.Min(turn, attempt.Turn));
+            rehearsal = Rehearse(Math.Min(turn, attempt.Turn));
         }
         // The recorded answers show whether the new code would pass other arguments to a step that may have happened.
         RetryReplay recorded = rehearsal.Replay;
-        recorded.Verify(rehearsal.Copy.Context.Template.HostFunctions);
-        rehearsal = StopBeforeReads(present, inFlight, target) ?? rehearsal;
+        recorded.Verify();
+        rehearsal = StopBeforeReads() ?? rehearsal;
         (ProgramRuntime copy, RetryReplay replay, RetrySummary summary, Identity start, UpgradeOutcome? upgrade) =
             rehearsal;
-        ProgramContext upgraded = rehearsal.Copy.Context;
         RetryRecord record = RecordOf(summary, replay, copy);
         record.Kept = KeepKeys(replay, recorded);
         ProgramSnapshot state = copy.ForkState();
         if (!Failure.IsFailure)
             RequireTimeForNewSteps(replay, copy, state);
-        KeepDeferredRequests(state, present, context.For(start).Template.Version, copy.Version);
+        KeepDeferredRequests(state, context.For(start).Template.Version, copy.Version);
         RecordedStep[] reopened = FindReopened(replay, state);
         record.LaterOutput = recording.CountOutputAfter(attempt.Start, state.OutputEnd);
         RuntimeCommit commit = Commit(record, replay, state, copy.Version, endsEarly: Failure.IsFailure || hasDeparted);
         commit = commit with
         {
             WaitingSince = copy.WaitingSince,
-            Runs = [.. DescribeTimers(state, present), .. DescribeRuns(replay)],
+            Runs = [.. DescribeTimers(state), .. DescribeRuns(replay)],
             // A shorter timeout in the new code can have ended a step whose approval is still open.
-            SettledHostCalls = [.. commit.SettledHostCalls, .. inFlight.Except(NumbersInFlight(state))],
+            SettledHostCalls = [.. commit.SettledHostCalls, .. InFlight.Except(NumbersInFlight(state))],
         };
         if (record.Kept is { } kept)
             state.Causation.Kept.Add(kept.Clone());
 
-        ProgramRuntime next = OpenCopy(upgraded, state);
+        ProgramRuntime next = OpenCopy(copy.Context, state);
         var preview = new RetryPreview(next, Failure, request.Now, copies);
         // The next activation drops output below the stored offset, so no line is printed twice.
         state.OutputEnd -= preview.CountRepeatedOutput(recording.LastOutput(record.LaterOutput));
@@ -132,7 +137,7 @@ internal sealed class RetryBuilder(
             LinkedImage = upgrade?.LinkedImage,
             IsCallingHost = Present.IsCallingHost || HasAttemptDueBy(request.Now + CommitTime),
             Resting = attempt.IsWaiting && outcome is null ? DescribeRest(next, state) : null,
-            SourceHash = upgraded.Template.SourceHash,
+            SourceHash = copy.Context.Template.SourceHash,
             Callees = [.. reopened.Where(step => step.Request.Message != 0).Select(ReopenedCall.Of)],
         };
     }
@@ -187,16 +192,16 @@ internal sealed class RetryBuilder(
             .ToDictionary(variable => variable.Name);
 
     /// <summary>Returns the runs of the timers that the retry takes back or sets. It changes their keys.</summary>
-    private IEnumerable<ProgramRun> DescribeTimers(ProgramSnapshot state, ProgramSnapshot present)
+    private IEnumerable<ProgramRun> DescribeTimers(ProgramSnapshot state)
     {
-        foreach (ScheduledCall timer in RetryMerge.AdoptTimerRuns(state, present))
+        foreach (ScheduledCall timer in RetryMerge.AdoptTimerRuns(state, PresentState))
             yield return RunLog.Describe(Present, timer) with
             {
                 Status = RunStatus.Cancelled,
                 EndedAt = request.Now,
                 Outcome = "A retry has taken back its timer.",
             };
-        foreach (ScheduledCall timer in state.Timers.Except(present.Timers).Where(one => one.Call.Run != 0))
+        foreach (ScheduledCall timer in state.Timers.Except(PresentState.Timers).Where(one => one.Call.Run != 0))
             yield return RunLog.Describe(Present, timer);
     }
 
@@ -237,24 +242,16 @@ internal sealed class RetryBuilder(
         return copy;
     }
 
-    private ProgramSnapshot ReadPresent()
-    {
-        Present.OmitsHeap = true;
-        return Present.ForkState();
-    }
-
     /// <summary>Returns whether the retry would be accepted, and the call would not fail again at once.</summary>
-    private bool GetsPastFailure(UpgradeOffer? target)
+    private bool GetsPastFailure()
     {
         try
         {
             attempt.RequireUntouched();
-            ProgramSnapshot present = ReadPresent();
-            Rehearsal rehearsal = Rehearse(present, NumbersInFlight(present), target, attempt.Turn);
-            ProgramContext upgraded = rehearsal.Copy.Context;
-            rehearsal.Replay.Verify(upgraded.Template.HostFunctions);
-            ProgramRuntime next = OpenCopy(upgraded, rehearsal.Copy.ForkState());
-            return new RetryPreview(next, Failure, rehearsal.Copy.Now, copies).Result is not { Failure: not 0 };
+            (ProgramRuntime copy, RetryReplay replay, _, _, _) = Rehearse(attempt.Turn);
+            replay.Verify();
+            ProgramRuntime next = OpenCopy(copy.Context, copy.ForkState());
+            return new RetryPreview(next, Failure, copy.Now, copies).Result is not { Failure: not 0 };
         }
         catch (RetryRefusal)
         {
@@ -265,14 +262,14 @@ internal sealed class RetryBuilder(
     /// <summary>Returns a copy that has yet to make the reads whose answers may be out of date.</summary>
     /// <returns>Null if there are none.</returns>
     /// <exception cref="RetryRefusal">What another call has done since depends on their answers.</exception>
-    private Rehearsal? StopBeforeReads(ProgramSnapshot present, HashSet<long> inFlight, UpgradeOffer? target)
+    private Rehearsal? StopBeforeReads()
     {
         if (attempt.FindStaleSteps() is not { Count: > 0 } stale)
             return null;
         try
         {
-            Rehearsal rehearsal = Rehearse(present, inFlight, target, attempt.TurnBefore(stale), stale);
-            rehearsal.Replay.Verify(rehearsal.Copy.Context.Template.HostFunctions);
+            Rehearsal rehearsal = Rehearse(attempt.TurnBefore(stale), stale);
+            rehearsal.Replay.Verify();
             // A read can time out in the copy, while that repeats another call.
             HashSet<long> open = NumbersInFlight(rehearsal.Copy.ForkState());
             if (rehearsal.Replay.NewSteps.All(one => one.Request.IsMessage || open.Contains(one.Request.Number)))
@@ -330,17 +327,11 @@ internal sealed class RetryBuilder(
     }
 
     /// <summary>Rewinds and upgrades a copy, and steers it through the attempt.</summary>
-    private Rehearsal Rehearse(
-        ProgramSnapshot present,
-        HashSet<long> inFlight,
-        UpgradeOffer? target,
-        int turn,
-        HashSet<RecordedStep>? stale = null
-    )
+    private Rehearsal Rehearse(int turn, HashSet<RecordedStep>? stale = null)
     {
         (ProgramSnapshot past, int reads) = recording.Rewind(attempt.Start);
         bool isAwaited = attempt.IsWaiting || request.Order.Mode == RetryMode.ResumeForCaller;
-        RetryMerge.Prepare(past, present, Failure.Call, isAwaited);
+        RetryMerge.Prepare(past, PresentState, Failure.Call, isAwaited);
         // A replay applies a cancellation as early as it can, which may be before the start of its call.
         if (Failure is { IsCancelled: true, Call: { } cancelled })
         {
@@ -356,7 +347,7 @@ internal sealed class RetryBuilder(
         copy.Activate(arrival > copy.Now && reads == 0 ? arrival : copy.Now);
         UpgradeOutcome? upgrade = target?.Version > copy.Version ? Upgrade(copy, target) : null;
         copy.Execution.SetRandomPosition(past.RandomNumbers);
-        var replay = new RetryReplay(copy, attempt, inFlight, turn, copies) { Stale = stale ?? [] };
+        var replay = new RetryReplay(copy, attempt, InFlight, turn, copies) { Stale = stale ?? [] };
         replay.Run(reads, request.Now);
         return new Rehearsal(copy, replay, summary, past.Identity, upgrade);
     }
@@ -440,10 +431,10 @@ internal sealed class RetryBuilder(
     }
 
     /// <summary>The watches and starts of migrations that the program has run already must not be made again.</summary>
-    private void KeepDeferredRequests(ProgramSnapshot state, ProgramSnapshot present, int from, int to)
+    private void KeepDeferredRequests(ProgramSnapshot state, int from, int to)
     {
         if (Present.Version == to)
-            RestoreMerge.Replace(state.Deferred, present.Deferred);
+            RestoreMerge.Replace(state.Deferred, PresentState.Deferred);
         else if (Present.Version != from && state.Deferred.Any(deferred => deferred.Module.Length == 0))
             throw new RetryRefusal(
                 RetryRejection.UpgradeRejected,

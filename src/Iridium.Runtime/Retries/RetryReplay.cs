@@ -116,11 +116,10 @@ internal sealed class RetryReplay(
         }
     }
 
-    /// <param name="hostFunctions">Those that the new code can call.</param>
     /// <exception cref="RetryRefusal">The new code has not repeated what has happened.</exception>
-    public void Verify(ICollection<string> hostFunctions)
+    public void Verify()
     {
-        CheckOwedSteps(hostFunctions);
+        CheckOwedSteps();
         if (_owedResults.Values.MinBy(ended => ended.Steps) is { } first)
             Refuse($"{first.Function}() has already replied to its caller, and the retry would have to run it again");
         if (_refusal is not null)
@@ -375,16 +374,16 @@ internal sealed class RetryReplay(
     /// <summary>
     /// A step whose outcome is open need not be repeated, if the new code cannot request it later under another key.
     /// </summary>
-    private bool MayBeLeftOut(RecordedStep step, ICollection<string> hostFunctions)
+    private bool MayBeLeftOut(RecordedStep step)
     {
         bool isOpen = IsFailed(step) || (step is { Result: null, Request.IsMessage: false } && !IsInFlight(step));
         bool isGone =
             Renamed(step.Request) is { Program: "", Target.IsEmpty: true } request
-            && !hostFunctions.Contains(request.Function);
+            && !copy.Context.Template.HostFunctions.Contains(request.Function);
         return isOpen && (Result is { Failure: 0 } || isGone);
     }
 
-    private void CheckOwedSteps(ICollection<string> hostFunctions)
+    private void CheckOwedSteps()
     {
         foreach (RecordedStep step in attempt.Steps.Where(_owedSteps.Contains))
         {
@@ -397,7 +396,7 @@ internal sealed class RetryReplay(
                         : $"calls {changed.Name}() differently: "
                             + Difference.OfArguments(step.Request.Arguments.Memory, changed.Arguments.Memory)
                 );
-            if (MayBeLeftOut(step, hostFunctions))
+            if (MayBeLeftOut(step))
                 continue;
             string state =
                 IsInFlight(step) ? "is in progress"

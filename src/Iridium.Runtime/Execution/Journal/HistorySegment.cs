@@ -59,5 +59,19 @@ internal sealed record HistorySegment(
         }
     }
 
+    /// <summary>Returns the first of the segments from which a replay leads to the last.</summary>
+    public static int FindOldest(List<HistorySegment> segments)
+    {
+        int oldest = segments.Count - 1;
+        while (oldest > 0 && segments[oldest - 1].LeadsTo(segments[oldest]))
+            oldest--;
+        return oldest;
+    }
+
+    /// <summary>Returns whether neither pruned entries nor a restore separate it from the next segment.</summary>
+    public bool LeadsTo(HistorySegment next) =>
+        (Snapshot?.SequenceNr ?? 0) + Entries.Count == next.Snapshot!.Value.SequenceNr
+        && FinalRestore is not { Retry: null };
+
     public ProgramRuntime Restore() => ProgramRuntime.Recover(Context, new(Snapshot, Entries, OutputEnd: 0));
 }
