@@ -175,7 +175,7 @@ internal sealed class BacktestCopy(BacktestCluster cluster, SubjectTrace subject
         if (recorded is { Result: null, IsOpen: false })
             _unanswered.Add((request.Number, summary.Function, cluster.Now));
         if (blocking is HostCallRequest.Publish publish && recorded is not { Result.Type.Length: > 0 })
-            _replies.Enqueue(() => Complete(request, Publish(publish, summary.Key, recorded)));
+            _replies.Enqueue(() => Complete(request, HostResults.Serve(() => Publish(publish, summary.Key, recorded))));
         else if (recorded is not null)
             _replies.Enqueue(() => Repeat(request, recorded));
         else if (isReadOnly)
@@ -320,15 +320,7 @@ internal sealed class BacktestCopy(BacktestCluster cluster, SubjectTrace subject
         subject.Published[key] = count + 1;
         Guid id = recorded?.Call
             ?? new Guid(XxHash128.Hash(Encoding.UTF8.GetBytes($"{key} {count} {subject.History.Name}")));
-        StoredEvent published;
-        try
-        {
-            published = StoredEvent.Of(request, Name, id, _program.Host.Events.DepthOf(_program.Current), cluster.Now);
-        }
-        catch (ArgumentException invalid)
-        {
-            return HostResultData.Error("ValueError", invalid.Message);
-        }
+        var published = StoredEvent.Of(request, Name, id, _program.Host.Events.DepthOf(_program.Current), cluster.Now);
         cluster.Route(published, subject);
         return HostResultData.OfObject(published.Id);
     }

@@ -72,9 +72,8 @@ internal sealed class UpgradeHost(
     public HostResultData ResultOf(HostCallRequest request, UpgradeStep step)
     {
         int version = step == UpgradeStep.OldTopLevel ? context.Template.Version : target.Version;
-        try
-        {
-            return request switch
+        return HostResults.Serve(() =>
+            request switch
             {
                 HostCallRequest.Invalid invalid => invalid.Error,
                 HostCallRequest.Me => HostResultData.OfProgram(Id.Name),
@@ -106,12 +105,8 @@ internal sealed class UpgradeHost(
                 ),
                 HostCallRequest.Watch watch when step == UpgradeStep.Migration => Watch(watch),
                 _ => HostResultData.None,
-            };
-        }
-        catch (ArgumentException invalid)
-        {
-            return HostResultData.Error("ValueError", invalid.Message);
-        }
+            }
+        );
     }
 
     public IEnumerable<HeldCall> ListHeldCalls() =>

@@ -85,7 +85,7 @@ internal sealed class TestEnvironment : VirtualEnvironment
                 asked.Data
             ),
             "iridium.testing.settings" when test.ReadHostCall(int.MaxValue) is HostCallRequest.Publish chosen =>
-                _cluster.SetSettings(chosen.Type, TextsOf(chosen.Data)),
+                HostResults.Serve(() => _cluster.SetSettings(chosen.Type, TextsOf(chosen.Data))),
             "iridium.testing.fake_call" => _cluster.Fakes!.Arguments,
             "iridium.testing.dismiss" => DismissFailures(),
             "iridium.testing.failures" => TakeFailures(),

@@ -156,21 +156,14 @@ internal class VirtualCluster(
 
     /// <summary>Chooses the settings of a deployment that has no instance yet, and starts its schedules anew.</summary>
     /// <param name="values">JSON by name.</param>
+    /// <exception cref="ArgumentException">A name or a value does not fit.</exception>
     public HostResultData SetSettings(string deployment, Dictionary<string, string> values)
     {
         if (!IsDeployed(deployment) || HandlerReader.Parse(image, deployment) is not { } source)
             return HostResultData.Error("ValueError", $"the test has imported no module {deployment} with settings");
         if (_programs.Keys.Any(name => DeploymentOf(name) == deployment && IsRunning(name)))
             return HostResultData.Error("ValueError", $"choose the settings before {deployment} has an instance");
-        ImmutableArray<Setting> settings;
-        try
-        {
-            settings = SettingValues.Merge(source.Settings, _settings.GetValueOrDefault(deployment, []), values);
-        }
-        catch (ArgumentException invalid)
-        {
-            return HostResultData.Error("ValueError", invalid.Message);
-        }
+        var settings = SettingValues.Merge(source.Settings, _settings.GetValueOrDefault(deployment, []), values);
         var reader = new HandlerReader(source, settings);
         Handler[] handlers = reader.ReadAll();
         if (reader.InvalidSchedule is var (problem, _))
@@ -249,7 +242,7 @@ internal class VirtualCluster(
                 done(HostResultData.None);
                 break;
             case HostCallRequest.Publish publish:
-                done(Publish(publish, caller, depth));
+                done(HostResults.Serve(() => Publish(StoredEvent.Of(publish, caller, Guid.NewGuid(), depth, Now))));
                 break;
             case HostCallRequest.Link link:
                 string target = link.Program ?? caller;
@@ -270,18 +263,6 @@ internal class VirtualCluster(
             default:
                 done(HostResultData.HostError("a test cannot watch a program itself"));
                 break;
-        }
-    }
-
-    private HostResultData Publish(HostCallRequest.Publish request, string caller, int depth)
-    {
-        try
-        {
-            return Publish(StoredEvent.Of(request, caller, Guid.NewGuid(), depth, Now));
-        }
-        catch (ArgumentException invalid)
-        {
-            return HostResultData.Error("ValueError", invalid.Message);
         }
     }
 

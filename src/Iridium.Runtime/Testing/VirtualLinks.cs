@@ -17,18 +17,14 @@ internal sealed class VirtualLinks
             return HostResultData.Error("Ended", $"There is no program '{program}', or it has ended.");
         var link = LinkContent.Of(request, Guid.Empty);
         link.Program = program;
-        try
+        return HostResults.Serve(() =>
         {
             link.Begin(now, request.Lifetime);
-        }
-        catch (ArgumentException invalid)
-        {
-            return HostResultData.Error("ValueError", invalid.Message);
-        }
-        _made++;
-        string url = $"https://iridium.test/api/links/iru_{_made}";
-        _links.Add(url, (link, isAlive));
-        return HostResultData.OfObject(url);
+            _made++;
+            string url = $"https://iridium.test/api/links/iru_{_made}";
+            _links.Add(url, (link, isAlive));
+            return HostResultData.OfObject(url);
+        });
     }
 
     /// <returns>Null unless the link can be used.</returns>

@@ -18,6 +18,19 @@ internal static class HostResults
             }
         );
 
+    /// <summary>Serves a request. An argument that it rejects becomes a <c>ValueError</c> in the program.</summary>
+    public static HostResultData Serve(Func<HostResultData> request)
+    {
+        try
+        {
+            return request();
+        }
+        catch (ArgumentException invalid)
+        {
+            return HostResultData.Error("ValueError", invalid.Message);
+        }
+    }
+
     /// <summary>Translates another program's response to what the calling program sees.</summary>
     public static HostResultData OfResponse(IResponse response, string callee) =>
         response switch
