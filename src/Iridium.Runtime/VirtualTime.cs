@@ -14,10 +14,8 @@ internal static class VirtualTime
     /// <param name="host">
     /// The environment of the tests. The virtual clock starts at its <see cref="PythonHost.Time"/>.
     /// </param>
-    public static PythonHost WithVirtualTime(this PythonHost host)
-    {
-        ArgumentNullException.ThrowIfNull(host);
-        return host with
+    public static PythonHost WithVirtualTime(this PythonHost host) =>
+        host with
         {
             Simulation = (image, limits, output, cancellationToken) =>
                 new TestEnvironment(
@@ -27,5 +25,4 @@ internal static class VirtualTime
                     }
                 ),
         };
-    }
 }

@@ -5,22 +5,15 @@ using Iridium.Vm.Execution;
 namespace Iridium.Actors;
 
 /// <summary>Source code to evaluate in the VM of a prompt.</summary>
-internal abstract record PromptSource
+internal abstract record PromptSource(string Text)
 {
-    private PromptSource(string text) => Text = text;
-
-    /// <summary>The source code.</summary>
-    public string Text { get; init; }
-
     /// <summary>Lines of Python or assembly. The language is detected.</summary>
     /// <param name="Text">The lines, separated by <c>\n</c>.</param>
     /// <param name="IsComplete">Whether no further lines can follow.</param>
     public sealed record Typed(string Text, bool IsComplete) : PromptSource(Text);
 
     /// <summary>An assembly file.</summary>
-    /// <param name="Text">The file's content.</param>
     /// <param name="Name">The file name that errors show.</param>
-    /// <param name="Arguments">The program's arguments.</param>
     /// <param name="Includes">The files that it includes, directly or not.</param>
     public sealed record AssemblyFile(
         string Text,
@@ -33,14 +26,11 @@ internal abstract record PromptSource
 /// <summary>A file that assembly includes.</summary>
 /// <param name="Path">The operand of <c>.include</c>.</param>
 /// <param name="IncludedBy">The name of the file that has the directive.</param>
-/// <param name="Source">The included file.</param>
 internal sealed record PromptInclude(string Path, string IncludedBy, IncludedSource Source);
 
 /// <summary>What became of a <see cref="PromptSource"/>.</summary>
 internal abstract record PromptOutcome
 {
-    private PromptOutcome() { }
-
     /// <summary>The source is running. Its output and its exit are updates of the prompt's program.</summary>
     /// <param name="Run">The <see cref="ProgramExit.Run"/> of its exit.</param>
     public sealed record Started(int Run) : PromptOutcome;
@@ -80,11 +70,7 @@ internal enum VmPart
 /// <summary>A copy of a part of a prompt's VM.</summary>
 internal abstract record VmView
 {
-    private VmView() { }
-
     /// <summary>The state of the machine that runs assembly.</summary>
-    /// <param name="Integers">The integer registers.</param>
-    /// <param name="Floats">The float registers.</param>
     /// <param name="ProgramCounter">The byte address of the next instruction.</param>
     /// <param name="EqualFlag">The result of the last comparison.</param>
     /// <param name="Remainder">The remainder of the last division.</param>
