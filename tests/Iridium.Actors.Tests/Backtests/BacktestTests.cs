@@ -523,7 +523,7 @@ public sealed class BacktestTests : IAsyncLifetime
     private static string Plain(string body) => $"@on('issued')\nasync def handle(event):\n    {body}";
 
     private async Task<BacktestStep[]> RunAsync(string script, string wanted, JsonElement? data = null) =>
-        [.. (await _app.Rules.TryEventAsync(Source(script), wanted, data)).Result.Timelines[0].Draft];
+        [.. (await _app.Rules.GetRunner(Source(script)).TryEventAsync(wanted, data)).Result.Timelines[0].Draft];
 
     private sealed class Canceller(CancellationTokenSource stop) : IProgress<OperationProgress>
     {

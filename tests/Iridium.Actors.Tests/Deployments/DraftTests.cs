@@ -50,7 +50,10 @@ public sealed class DraftTests : IDisposable
             ("test_sleep", "import time\ndef test_a_day(): time.sleep(86400)")
         );
 
-        IReadOnlyList<TestOutcome> outcomes = await node.Client.GetDeploymentHandle("counter").RunTestsAsync(source);
+        IReadOnlyList<TestOutcome> outcomes = await node
+            .Client.GetDeploymentHandle("counter")
+            .GetRunner(source)
+            .RunTestsAsync();
 
         Assert.Equal(
             [
@@ -80,7 +83,10 @@ public sealed class DraftTests : IDisposable
             "a.py"
         );
 
-        EventTrial tried = await node.Client.GetDeploymentHandle("a").TryEventAsync(draft, "a", JsonElement.Parse("2"));
+        EventTrial tried = await node
+            .Client.GetDeploymentHandle("a")
+            .GetRunner(draft)
+            .TryEventAsync("a", JsonElement.Parse("2"));
 
         Assert.Equal("2", tried.Result.Timelines[0].Draft[^1].Text);
         Assert.Contains(faults.Operations, operation => operation.Name == "usage");

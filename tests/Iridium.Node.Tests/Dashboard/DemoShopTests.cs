@@ -72,8 +72,11 @@ public sealed class DemoShopTests : IAsyncLifetime
         var shipping = shop.GetDeploymentHandle("shipping");
         ProgramSource source = (await shipping.GetSourceAsync())!;
         ProgramSource corrected = source with { Text = source.Text.Replace("[2]", "[-1]") };
-        Assert.Equal([true, false], (await shipping.RunTestsAsync(source)).Select(test => test.HasPassed));
-        Assert.Equal([true, true], (await shipping.RunTestsAsync(corrected)).Select(test => test.HasPassed));
+        Assert.Equal([true, false], (await shipping.GetRunner(source).RunTestsAsync()).Select(test => test.HasPassed));
+        Assert.Equal(
+            [true, true],
+            (await shipping.GetRunner(corrected).RunTestsAsync()).Select(test => test.HasPassed)
+        );
         await shop.DeployAsync("shipping", corrected);
         JobDescription job = await shop.Jobs.StartAsync(new Batch(JobAction.Retry, failed));
         job = await shop.Jobs.WaitAsync(job.Id, null, patience.Token);

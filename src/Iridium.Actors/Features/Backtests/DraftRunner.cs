@@ -68,6 +68,12 @@ internal sealed class DraftRunner(
         return new EventTrial(input, result, StoredWarning.In(candidate.Template));
     }
 
+    /// <summary>
+    /// Runs the files <c>test_*.py</c> beside the main module or in the folder <c>tests</c>, in virtual time and
+    /// without host functions.
+    /// </summary>
+    /// <returns>An outcome named <c>file::test</c> for each test, and one for each file that cannot run.</returns>
+    /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
     public async Task<IReadOnlyList<TestOutcome>> RunTestsAsync()
     {
         ProgramSource.Validate(source);

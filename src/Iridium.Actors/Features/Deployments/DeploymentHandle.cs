@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Text.Json;
 using Akka.Actor;
 using Iridium.Actors.Client;
 using Iridium.Actors.Engine.Activations;
@@ -202,31 +201,8 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
     public Task<CompilationResult> CompileAsync(ProgramSource source, CancellationToken cancellationToken = default) =>
         new IridiumClient(tenant, context).CompileAsync(name, source, null, cancellationToken);
 
-    /// <inheritdoc cref="DraftRunner.TryEventAsync"/>
-    public Task<EventTrial> TryEventAsync(
-        ProgramSource source,
-        string wanted,
-        JsonElement? data = null,
-        DeployOptions? options = null,
-        CancellationToken cancellationToken = default
-    ) => new DraftRunner(tenant, name, source, context, cancellationToken).TryEventAsync(wanted, data, options);
-
-    /// <summary>
-    /// Runs the tests of undeployed source in a worker of the tenant, in virtual time and without host functions. The
-    /// tenant is charged for the fuel, of which all tests together get 1,000,000,000.
-    /// </summary>
-    /// <param name="source">
-    /// The next version. Its tests are the files <c>test_*.py</c> beside the main module or in the folder <c>tests</c>.
-    /// </param>
-    /// <param name="cancellationToken">Cancels the tests.</param>
-    /// <returns>
-    /// An outcome named <c>file::test</c> for each test, and a failed one for each file that could not be run.
-    /// </returns>
-    /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
-    public Task<IReadOnlyList<TestOutcome>> RunTestsAsync(
-        ProgramSource source,
-        CancellationToken cancellationToken = default
-    ) => new DraftRunner(tenant, name, source, context, cancellationToken).RunTestsAsync();
+    public DraftRunner GetRunner(ProgramSource source, CancellationToken cancellationToken = default) =>
+        new(tenant, name, source, context, cancellationToken);
 
     public async Task<DeploymentPlan> PlanAsync(
         ProgramSource source,

@@ -109,7 +109,8 @@ internal static class DraftRoutes
         var (body, source, options) = await DeploymentRoutes.ReadAsync<TrialRequest>(request);
         EventTrial trial = await RolloutRoutes
             .HandleOf(request)
-            .TryEventAsync(source, body.Event ?? "", body.Data, options, request.Cancellation);
+            .GetRunner(source, request.Cancellation)
+            .TryEventAsync(body.Event ?? "", body.Data, options);
         return trial.Result.Timelines is [var only]
             ? new(trial.Input, [.. trial.Warnings.Select(SourceProblem.From)], [.. only.Draft])
             : throw ApiProblem.BadRequest("The run needs more time, or more reads, than a trial has.");

@@ -53,7 +53,8 @@ internal static class DraftActions
         JsonElement? data = ParseData(visit.Field("data"));
         ProgramSource source = await Draft.ReadAsync(visit);
         EventTrial trial = await HandleOf(visit)
-            .TryEventAsync(source, visit.Field("event").Trim(), data, options: null, visit.Cancellation);
+            .GetRunner(source, visit.Cancellation)
+            .TryEventAsync(visit.Field("event").Trim(), data);
         return BacktestView.Render(visit, trial);
     }
 
@@ -61,7 +62,8 @@ internal static class DraftActions
     {
         RequireRead(visit);
         IReadOnlyList<TestOutcome> outcomes = await HandleOf(visit)
-            .RunTestsAsync(await Draft.ReadAsync(visit), visit.Cancellation);
+            .GetRunner(await Draft.ReadAsync(visit), visit.Cancellation)
+            .RunTestsAsync();
         if (outcomes.Count == 0)
             return Notice(
                 H(

@@ -69,7 +69,9 @@ internal sealed class BacktestBenchmark : IBenchmark
         {
             Name = $"{form}: {plan.Backtest.Coverage}, {plan.Fuel:N0} fuel{miss}",
         };
-        yield return Time($"{form}: Run on one event", "0.5", () => rules.TryEventAsync(draft, "0-0").Wait());
+        yield return Time($"{form}: Run on one event", "0.5", () =>
+            rules.GetRunner(draft).TryEventAsync("0-0", null).Wait()
+        );
 
         Figure Time(string name, string target, Action work) =>
             Duel.Run(
