@@ -168,7 +168,9 @@ internal sealed class RunLog(ProgramRuntime runtime)
             _changed.Remove(key);
         else if (!isListed && CanBeRedelivered(call))
             _unlisted[key] = call;
-        Report(call, hasFailed: false);
+        // After a pause, a timer's due time would place its effects before events that came earlier than they did.
+        if (Report(call, hasFailed: false) is { } run && call.Due > 0 && runtime.IsLive && runtime.Now > run.StartedAt)
+            _changed[key] = run with { StartedAt = runtime.Now };
     }
 
     public void Finish(Call call, CallResult result)

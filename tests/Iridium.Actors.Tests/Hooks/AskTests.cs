@@ -128,6 +128,34 @@ public sealed class AskTests : HookTest
     }
 
     [Fact]
+    public async Task An_ask_says_when_it_has_only_waited_for_its_worker()
+    {
+        await Host.Tenants.SetIsolationAsync("studio", TenantIsolation.InProcess);
+        await DeployAsync(Notice);
+        Host.Services.Workers.Launcher.Starting = _ => Released.Task.Wait();
+        await Host.Tenants.SetIsolationAsync("studio", TenantIsolation.Dedicated);
+
+        HookFailure? failure = null;
+        await Until(async () => (failure = (await AskAsync(timeout: Short)).Failures.Single()).Deployment == "rule");
+
+        Assert.EndsWith("within 50 ms, because its worker had not started yet", failure!.Reason);
+    }
+
+    [Fact]
+    public async Task An_ask_over_the_limit_of_calls_is_a_failed_run()
+    {
+        await DeployAsync(Notice);
+        await Host.Tenants.SetLimitsAsync("studio", new TenantLimits { MaxCallsPerSecond = 1 });
+
+        int asks = 1;
+        while ((await AskAsync()).Failures is [])
+            asks++;
+
+        RunDescription rejected = Assert.Single(await RunsAsync(asks), run => run.Status == RunStatus.Failed);
+        Assert.Contains("MaxCallsPerSecond", rejected.Reason);
+    }
+
+    [Fact]
     public async Task Each_of_many_requests_has_its_own_deadline_and_result()
     {
         await DeployAsync(

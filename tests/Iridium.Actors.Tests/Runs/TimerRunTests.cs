@@ -66,6 +66,8 @@ public sealed class TimerRunTests : EventTest
         await NotesAsync("Ada");
         RunDescription fired = (await ExpectAsync("remind", Succeeded))[0];
         Assert.Equal((timer.Number, timer.Event, null), (fired.Number, fired.Event, fired.WaitsUntil));
+        // It has started a day late, and says so.
+        Assert.InRange((fired.StartedAt - handler.StartedAt).TotalDays, 21.99, 22.01);
     }
 
     [Theory]

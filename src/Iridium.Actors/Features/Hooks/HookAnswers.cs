@@ -25,7 +25,7 @@ internal static class HookAnswers
                 return (true, host.Writer.Write<T>(value), null);
             object? copy = host.Writer.Write(value, declared, nullability: null, out Mismatch? mismatch);
             if (mismatch is not null)
-                return (false, default!, $"{mismatch.Describe("the answer")}, or None for no opinion");
+                return (false, default!, $"{mismatch.Describe("the answer")} (for no opinion, return None)");
             // JSON then has the defaults and the current names of the declared type.
             if (typeof(T) == typeof(JsonElement))
                 copy = JsonSerializer.SerializeToElement(copy, declared, host.Json);

@@ -31,6 +31,7 @@ internal sealed class HookCall(NodeServices node, Tenant tenant, HookFunction fu
 
     private readonly Progress[] _items = Array.ConvertAll(asks, ask => new Progress(ask));
     private volatile string? _obstacle;
+    private volatile Task? _started;
     private long _requestBytes;
     private long _heldBytes;
 
@@ -38,6 +39,8 @@ internal sealed class HookCall(NodeServices node, Tenant tenant, HookFunction fu
 
     /// <summary>Why the function could not be asked; otherwise null.</summary>
     public string? Obstacle => _obstacle;
+
+    public bool WaitsForWorker => _started is { IsCompleted: false };
 
     /// <summary>
     /// The asks that have reached the worker, and their fuel, also that of the repetitions for reads.
@@ -58,11 +61,13 @@ internal sealed class HookCall(NodeServices node, Tenant tenant, HookFunction fu
     public TimeSpan TimeOf(int index) => _items[index].Used;
 
     /// <summary>Runs the asks. It never throws.</summary>
+    /// <param name="limit">The error of a limit that rejects them; otherwise null.</param>
     /// <param name="left">Returns how long the worker may still take.</param>
-    public async Task RunAsync(Func<TimeSpan> left, CancellationToken deadline)
+    public async Task RunAsync(string? limit, Func<TimeSpan> left, CancellationToken deadline)
     {
         long bytes = RequestBytes + asks.Sum(ask => (long)ask.Whole.Length);
-        _obstacle = FindObstacle()
+        _obstacle = limit
+            ?? FindObstacle()
             ?? (
                 tenant.Hooks.TryEnter(bytes) ? null : $"Tenant {tenant.Name} has too many asks in flight on this node."
             );
@@ -72,9 +77,9 @@ internal sealed class HookCall(NodeServices node, Tenant tenant, HookFunction fu
         try
         {
             // A worker that nobody waits for leaves the queue, so short deadlines would never get one started.
-            Task started = node.Workers.ProbeAsync(tenant.ProgramsWorker);
+            _started = node.Workers.ProbeAsync(tenant.ProgramsWorker);
             StoredVersion code = await node.Hooks.GetCodeAsync(function.Version).ConfigureAwait(false);
-            await started.ConfigureAwait(false);
+            await _started.ConfigureAwait(false);
             while (await TryRunRoundAsync(code, left, deadline).ConfigureAwait(false))
                 continue;
         }

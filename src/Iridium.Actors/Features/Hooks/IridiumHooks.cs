@@ -64,19 +64,19 @@ internal sealed class IridiumHooks(string name, ClientContext context)
             cancellationToken.ThrowIfCancellationRequested();
             string cause =
                 unknown is IridiumException ? unknown.Message : $"They were not read within {Format(whole)}.";
-            return FailAll([new HookFailure(deployment: null, $"The hooks of tenant {name} are unknown. {cause}")]);
+            var failure = new HookFailure(deployment: null, $"The hooks of tenant {name} are unknown. {cause}");
+            return Array.ConvertAll(events, _ => new HookResult<T>([], [failure]));
         }
         Array.ForEach(events, asked => asked.At = node.Clock.Now);
         Ask[] asks =
         [
             .. events.Zip(timeouts, (asked, timeout) => new Ask(asked, timeout, node.Environment.NewSecret(16))),
         ];
-        if (functions.Length > 0 && FindRateLimit(tenant, asks.Length) is { } limit)
-            return FailAll([.. functions.Select(function => new HookFailure(function.Deployment, limit))]);
+        string? limit = functions.Length > 0 ? FindRateLimit(tenant, asks.Length) : null;
         HookCall[] calls = Array.ConvertAll(functions, function => new HookCall(node, tenant, function, asks));
         Task ended = Task.WhenAll(
             calls.Select(call =>
-                call.RunAsync(() => whole - margin - context.Time.GetElapsedTime(began), deadline.Token)
+                call.RunAsync(limit, () => whole - margin - context.Time.GetElapsedTime(began), deadline.Token)
             )
         );
         await ended.WaitAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -87,8 +87,6 @@ internal sealed class IridiumHooks(string name, ClientContext context)
         _ = RecordAsync();
         cancellationToken.ThrowIfCancellationRequested();
         return results;
-
-        HookResult<T>[] FailAll(HookFailure[] all) => Array.ConvertAll(events, _ => new HookResult<T>([], all));
 
         // A script that has missed the deadline has yet to report its fuel and its history.
         async Task RecordAsync()
@@ -166,6 +164,7 @@ internal sealed class IridiumHooks(string name, ClientContext context)
                 return new AskFailure(
                     "TimeoutError",
                     $"TimeoutError: {function}() did not answer within {Format(ask.Timeout)}"
+                        + (call.WaitsForWorker ? ", because its worker had not started yet" : "")
                 )
                 {
                     IsLate = true,

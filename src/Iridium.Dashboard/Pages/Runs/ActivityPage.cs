@@ -313,7 +313,8 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
 
         // Only an event that has arrived after a failure prevents a retry. One that was already waiting does not.
         bool IsOvertaken(ListedRun run) =>
-            events
+            !EventNames.IsAsk(run.Run.Cause.EventType)
+            && events
                 .Where(one => one.PublishedAt > run.Run.EndedAt)
                 .SelectMany(one => runs[one.Number])
                 .Any(later => later.Program == run.Program && later.Run.HasStarted);
