@@ -129,6 +129,26 @@ public sealed class EventOrderTests : EventTest
     }
 
     [Fact]
+    public async Task An_erased_instance_that_is_still_active_does_not_keep_an_event_from_the_new_handlers()
+    {
+        await StartNodeAsync();
+        await DeployAsync("app", "@on('other', per='subject')\ndef before(event): note('before')");
+        await PublishAsync("other", 1, "a");
+        await NotesAsync("before");
+        await ForceAsync(
+            $"from iridium import migration\n@migration\ndef bad(old): 1 // 0\n{HandlerOf("after", Serial)}"
+        );
+        await PublishAsync("go", 2, "a");
+        await Until(() => Database.Count("iridium_run WHERE status = 'skipped'") == 1);
+
+        // The node learns of the erasure only with its next lease.
+        await Client.EraseSubjectAsync("a");
+        await PublishAsync("go", 3, "a");
+
+        await NotesAsync("after 3");
+    }
+
+    [Fact]
     public async Task A_redelivery_starts_a_run_anew_that_has_failed_in_an_instance_that_stays_behind()
     {
         await StartNodeAsync();

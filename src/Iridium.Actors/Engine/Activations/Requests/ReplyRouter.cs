@@ -53,7 +53,8 @@ internal sealed class ReplyRouter(Activation activation, IActivationHost host)
     /// <summary>
     /// Returns whether an effect is a reply that would be wrong if this activation had been replaced. Its successor may
     /// know further calls, and a retry may have reopened one that has failed. Nor would the successor keep a promise to
-    /// wake an event after a handler that it has finished already, or ever see a notice that was consumed here.
+    /// wake an event after a handler that it has finished already, or ever see a notice that was consumed here. And an
+    /// event would be skipped for the version of an instance that has been erased.
     /// </summary>
     public bool NeedsOwnership(ProgramEffect effect) =>
         effect is ProgramEffect.Respond respond
@@ -62,6 +63,7 @@ internal sealed class ReplyRouter(Activation activation, IActivationHost host)
             Failed { Kind: FailureKind.CallNotFound or FailureKind.Raised or FailureKind.Limit }
             or Busy { WakesEvents: true } => _requesters.Find(respond.Requester).IsAboutCall,
             Done => _requesters.Find(respond.Requester).IsNotice,
+            OnOtherVersion => true,
             _ => false,
         };
 
