@@ -25,9 +25,29 @@ internal static class Paging
         } while (page.Count >= pageSize);
     }
 
-    /// <summary>Reads all rows of a query. Unless they fill a page, that takes one statement.</summary>
+    /// <summary>Reads the rows of a query as they are needed. Unless they fill a page, that is one statement.</summary>
     /// <param name="after">Returns the ordered query for the rows that follow a row; for null, for all.</param>
     /// <param name="rows">Those of a page. Large rows need fewer.</param>
+    public static IAsyncEnumerable<T> EnumerateAsync<T>(
+        this SqlDatabase database,
+        SqlAccount account,
+        Func<T?, SqlText> after,
+        Func<SqlRow, T>? map = null,
+        int rows = TransactionSize.PageRows,
+        CancellationToken cancellationToken = default,
+        [CallerMemberName] string operation = ""
+    )
+        where T : class
+    {
+        map ??= row => row.As<T>();
+        return ReadAllAsync<T>(
+            rows,
+            last => database.QueryAsync(account, $"{after(last)} LIMIT {rows:literal}", map, operation),
+            cancellationToken
+        );
+    }
+
+    /// <summary>Like <see cref="EnumerateAsync"/>, but reads all rows at once.</summary>
     public static async Task<IReadOnlyList<T>> QueryAllAsync<T>(
         this SqlDatabase database,
         SqlAccount account,
@@ -36,12 +56,11 @@ internal static class Paging
         int rows = TransactionSize.PageRows,
         [CallerMemberName] string operation = ""
     )
-        where T : class
-    {
-        Task<IReadOnlyList<T>> ReadAfter(T? last) =>
-            database.QueryAsync(account, $"{after(last)} LIMIT {rows:literal}", map ?? RowMapper<T>.Read, operation);
-        return await ReadAllAsync<T>(rows, ReadAfter, default).ToListAsync().ConfigureAwait(false);
-    }
+        where T : class =>
+        await database
+            .EnumerateAsync(account, after, map, rows, default, operation)
+            .ToListAsync()
+            .ConfigureAwait(false);
 
     /// <summary>Changes rows a page at a time, each in a transaction of its own.</summary>
     public static async Task ChangeAllAsync(this SqlDatabase database, SqlAccount account, SqlText page)

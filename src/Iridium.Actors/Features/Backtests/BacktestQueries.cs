@@ -18,11 +18,7 @@ internal sealed class BacktestQueries(SqlDatabase database, string tenant)
 
     /// <summary>Lists the log, the latest event first.</summary>
     public IAsyncEnumerable<EventOutline> ReadBackwardAsync(EventQuery query, CancellationToken cancellationToken) =>
-        Paging.ReadAllAsync<EventOutline>(
-            Page,
-            last => ListAsync(EventQueries.Logged(tenant, query), last),
-            cancellationToken
-        );
+        ListAsync(EventQueries.Logged(tenant, query), cancellationToken);
 
     /// <summary>Lists either the asks that have their data or all other events, the latest first.</summary>
     public IAsyncEnumerable<EventOutline> ReadBackwardAsync(bool asks, CancellationToken cancellationToken)
@@ -32,7 +28,7 @@ internal sealed class BacktestQueries(SqlDatabase database, string tenant)
             $"{EventLog.AsksOf(TenantTable.IdOf(tenant))} AND e.source <> {EventNames.EmptyAskSource}",
             $"{EventQueries.Logged(tenant, new())} AND NOT {EventLog.IsAsk}"
         );
-        return Paging.ReadAllAsync<EventOutline>(Page, last => ListAsync(events, last), cancellationToken);
+        return ListAsync(events, cancellationToken);
     }
 
     /// <summary>Reads whole events by their numbers. Those that have been removed meanwhile are missing.</summary>
@@ -107,22 +103,21 @@ internal sealed class BacktestQueries(SqlDatabase database, string tenant)
             row => RunOf(row, CatalogTable.Read(row, tenant))
         );
 
-    private Task<IReadOnlyList<EventOutline>> ListAsync(SqlText events, EventOutline? last)
+    private IAsyncEnumerable<EventOutline> ListAsync(SqlText events, CancellationToken cancellationToken)
     {
-        SqlText precedes = $"AND (e.published_at, e.number) < ({last?.PublishedAt}, {last?.Number})";
-        return database.QueryAsync(
-            tenant,
-            $"""
-            SELECT e.number, e.published_at, {EventLog.HeaderColumns}, length(e.data) AS bytes
-            {events} {SqlText.If(last is not null, precedes)}
-            ORDER BY e.published_at DESC, e.number DESC LIMIT {Page}
-            """,
-            row => new EventOutline(
-                row.Long("number"),
-                row.Time("published_at"),
-                EventLog.ToHeader(row),
-                row.Long("bytes")
-            )
-        );
+        return database.EnumerateAsync(tenant, Before, Read, Page, cancellationToken);
+
+        SqlText Before(EventOutline? last)
+        {
+            SqlText precedes = $"AND (e.published_at, e.number) < ({last?.PublishedAt}, {last?.Number})";
+            return $"""
+                SELECT e.number, e.published_at, {EventLog.HeaderColumns}, length(e.data) AS bytes
+                {events} {SqlText.If(last is not null, precedes)}
+                ORDER BY e.published_at DESC, e.number DESC
+                """;
+        }
+
+        static EventOutline Read(SqlRow row) =>
+            new(row.Long("number"), row.Time("published_at"), EventLog.ToHeader(row), row.Long("bytes"));
     }
 }

@@ -339,9 +339,8 @@ internal sealed class EventLog(SqlDatabase database)
     {
         SqlText asks = AsksOf($"{tenant}");
         SqlText ofRun = $"{2 * RowBytes:literal} + COALESCE(length(r.packed_instance), 0)";
-        await foreach (
-            Measured ask in Paging.ReadAllAsync<Measured>(RemovalPage, ReadBefore, default).ConfigureAwait(false)
-        )
+        var newest = database.EnumerateAsync<Measured>(NodeTask.Housekeeping, Before, rows: RemovalPage);
+        await foreach (Measured ask in newest.ConfigureAwait(false))
         {
             maxBytes -= ask.Bytes;
             if (maxBytes >= 0)
@@ -351,10 +350,8 @@ internal sealed class EventLog(SqlDatabase database)
             return;
         }
 
-        Task<IReadOnlyList<Measured>> ReadBefore(Measured? last) =>
-            database.QueryAsync<Measured>(
-                NodeTask.Housekeeping,
-                $"""
+        SqlText Before(Measured? last) =>
+            $"""
                 SELECT e.published_at, e.number, {RowBytes:literal} + length(e.data) + (
                     SELECT CAST(COALESCE(SUM({ofRun}), 0) AS BIGINT)
                     FROM iridium_run r {Db.Index("iridium_run_event")}
@@ -364,14 +361,13 @@ internal sealed class EventLog(SqlDatabase database)
                     last is not null,
                     $"AND (published_at, number) < ({last?.PublishedAt}, {last?.Number})"
                 )}
-                ORDER BY e.published_at DESC, e.number DESC LIMIT {RemovalPage}
-                """
-            );
+                ORDER BY e.published_at DESC, e.number DESC
+                """;
     }
 
     private async Task RemoveAsync(long tenant, DateTimeOffset before, SqlText events)
     {
-        IAsyncEnumerable<Logged> oldest = Paging.ReadAllAsync<Logged>(RemovalPage, ReadAfter, CancellationToken.None);
+        var oldest = database.EnumerateAsync<Logged>(NodeTask.Housekeeping, After, rows: RemovalPage);
         await foreach (long[] page in oldest.Select(one => one.Number).Chunk(RemovalPage).ConfigureAwait(false))
         {
             for (long[] left = page; left.Length > 0; )
@@ -380,18 +376,15 @@ internal sealed class EventLog(SqlDatabase database)
                     .ConfigureAwait(false);
         }
 
-        Task<IReadOnlyList<Logged>> ReadAfter(Logged? last) =>
-            database.QueryAsync<Logged>(
-                NodeTask.Housekeeping,
-                $"""
+        SqlText After(Logged? last) =>
+            $"""
                 SELECT e.published_at, e.number {events} AND e.published_at < {before} AND {IsFinished}
                     {SqlText.If(
                     last is not null,
                     $"AND (published_at, number) > ({last?.PublishedAt}, {last?.Number})"
                 )}
-                ORDER BY e.published_at, e.number LIMIT {RemovalPage}
-                """
-            );
+                ORDER BY e.published_at, e.number
+                """;
     }
 
     /// <summary>Returns the time before which a tenant's events may have been removed.</summary>

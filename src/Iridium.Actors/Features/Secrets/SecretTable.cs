@@ -166,7 +166,7 @@ internal sealed class SecretTable(SqlDatabase database)
     {
         long rotated = 0;
         long unreadable = 0;
-        var outdated = Paging.ReadAllAsync<StoredSecret>(PageSize, ReadAfter, cancellationToken);
+        var outdated = database.EnumerateAsync(NodeTask.Administration, After, Read, PageSize, cancellationToken);
         await foreach (StoredSecret[] page in outdated.Chunk(PageSize).ConfigureAwait(false))
         {
             List<(StoredSecret Old, StoredSecret New)> changes = [];
@@ -187,16 +187,12 @@ internal sealed class SecretTable(SqlDatabase database)
         }
         return new SecretRotation { Rotated = rotated, Unreadable = unreadable };
 
-        Task<IReadOnlyList<StoredSecret>> ReadAfter(StoredSecret? last) =>
-            database.QueryAsync(
-                NodeTask.Administration,
-                $"""
+        SqlText After(StoredSecret? last) =>
+            $"""
                 {select} WHERE (t.name, s.name) > ({last?.Tenant ?? ""}, {last?.Name ?? ""})
                     AND s.key_id <> {keys.CurrentId}
-                ORDER BY t.name, s.name LIMIT {PageSize}
-                """,
-                Read
-            );
+                ORDER BY t.name, s.name
+                """;
     }
 
     /// <remarks>A secret that has been set again since it was read keeps its new value.</remarks>

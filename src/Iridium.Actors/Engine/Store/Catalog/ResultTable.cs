@@ -113,20 +113,14 @@ internal sealed class ResultTable(SqlDatabase database)
     /// <summary>Returns the <see cref="ResultTable.HashOf"/> of the keys of a program's retained results.</summary>
     public async Task<IReadOnlyList<ulong>> HashKeysAsync(ProgramRecord program, int limit)
     {
-        IAsyncEnumerable<byte[]> keys = Paging.ReadAllAsync<byte[]>(TransactionSize.PageRows, ReadAfter, default);
+        IAsyncEnumerable<byte[]> keys = database.EnumerateAsync<byte[]>(program.Id.Tenant, After);
         return await keys.Take(limit).Select(key => XxHash3.HashToUInt64(key)).ToListAsync().ConfigureAwait(false);
 
-        Task<IReadOnlyList<byte[]>> ReadAfter(byte[]? last) =>
-            database.QueryAsync<byte[]>(
-                program.Id.Tenant,
-                $"""
-                SELECT key FROM iridium_call WHERE {Owned.By(program.Instance)} {SqlText.If(
-                    last is not null,
-                    $"AND key > {last}"
-                )}
-                ORDER BY key LIMIT {TransactionSize.PageRows:literal}
-                """
-            );
+        SqlText After(byte[]? last) =>
+            $"""
+                SELECT key FROM iridium_call WHERE {Owned.By(program.Instance)}
+                {SqlText.If(last is not null, $"AND key > {last}")} ORDER BY key
+                """;
     }
 
     /// <summary>Deletes one page of expired results in each of the database's lanes.</summary>

@@ -210,21 +210,18 @@ internal static class DeletionLog
         SqlText oldest = $"SELECT number FROM ({query}) d ORDER BY number DESC LIMIT 1 OFFSET {MaxExported - 1}";
         long first = await database.FindAsync<long>(tenant, oldest).ConfigureAwait(false);
         // A name that is deleted again gets a higher number, so only ascending pages cannot miss it.
-        var pages = Paging.ReadAllAsync<Deletion>(ExportPage, ReadAfter, default);
+        var pages = database.EnumerateAsync<Deletion>(tenant, After, rows: ExportPage);
         List<Deletion> latest = await pages.Reverse().ToListAsync().ConfigureAwait(false);
         List<Deletion> named = [.. latest.Take(MaxExported - 1).Where(one => one.Subject is not null)];
         long rest = latest.Except(named).Select(one => one.Number).DefaultIfEmpty().Max();
         return rest == 0 ? named : [new Deletion(Subject: null, rest, IsReplacement: false), .. named];
 
-        Task<IReadOnlyList<Deletion>> ReadAfter(Deletion? last) =>
-            database.QueryAsync<Deletion>(
-                tenant,
-                $"""
+        SqlText After(Deletion? last) =>
+            $"""
                 SELECT * FROM ({query}) d WHERE (number, COALESCE(subject, 0))
                     > ({last?.Number ?? first}, {(last is null ? long.MinValue : last.Subject ?? 0)})
-                ORDER BY number, COALESCE(subject, 0) LIMIT {ExportPage}
-                """
-            );
+                ORDER BY number, COALESCE(subject, 0)
+                """;
     }
 
     /// <summary>Records an archive's deletions. Those for which the tenant has no room count for every name.</summary>

@@ -58,6 +58,8 @@ internal sealed class ProgramScanner(SqlDatabase database, SqlAccount account)
     /// <summary>A chunk can have 24 KiB.</summary>
     private const int OutputPage = 256;
 
+    private sealed record ResultOfEntry(long Sequence, ResultRow Result);
+
     /// <summary>Reads those of one tenant's programs that still exist, in the order given.</summary>
     public async IAsyncEnumerable<ProgramRows> ReadAsync(
         long[] instances,
@@ -89,30 +91,25 @@ internal sealed class ProgramScanner(SqlDatabase database, SqlAccount account)
     }
 
     /// <summary>Reads a program's results in the order of their keys, except those of entries after its rows.</summary>
-    public async IAsyncEnumerable<ResultRow> ReadResultsAsync(
-        ProgramRows rows,
-        [EnumeratorCancellation] CancellationToken cancellationToken
-    )
+    public IAsyncEnumerable<ResultRow> ReadResultsAsync(ProgramRows rows, CancellationToken cancellationToken)
     {
         if (rows.Results is { } all)
-        {
-            foreach (ResultRow result in all)
-                yield return result;
-            yield break;
-        }
+            return all.ToAsyncEnumerable();
         long sequence = Math.Max(rows.ProvenSequence, rows.Entries.LastOrDefault()?.SequenceNr ?? 0);
-        byte[] after = [];
-        while (true)
+        var results = Paging.ReadAllAsync<ResultOfEntry>(pageSize: 1, ReadAfter, cancellationToken);
+        return results.Where(one => one.Sequence <= sequence).Select(one => one.Result);
+
+        Task<IReadOnlyList<ResultOfEntry>> ReadAfter(ResultOfEntry? last)
         {
-            cancellationToken.ThrowIfCancellationRequested();
-            List<(long Sequence, ResultRow Result)> page = await database
-                .ReadAsync(account, transaction => ReadResultPageAsync(transaction, rows.Program.Instance, after))
-                .ConfigureAwait(false);
-            if (page.Count == 0)
-                yield break;
-            foreach ((_, ResultRow result) in page.Where(one => one.Sequence <= sequence))
-                yield return result;
-            after = page[^1].Result.Key;
+            byte[] after = last?.Result.Key ?? [];
+            SqlText next =
+                $"FROM iridium_call r WHERE {Owned.By(rows.Program.Instance)} AND key > {after} ORDER BY key";
+            SqlText page = Db.Page("iridium_call", "r", next);
+            return database.QueryAsync(
+                account,
+                $"SELECT sequence, {ResultRow.Columns} FROM iridium_call r WHERE {page} ORDER BY key",
+                row => new ResultOfEntry(row.Long("sequence"), ResultRow.Read(row))
+            );
         }
     }
 
@@ -128,19 +125,16 @@ internal sealed class ProgramScanner(SqlDatabase database, SqlAccount account)
         rows.Snapshots.AddRange(history.Snapshots);
         rows.Entries.AddRange(history.Entries);
         // Output is removed from its start, so only pages that are read from its end leave no gap.
-        IAsyncEnumerable<OutputRow> backward = Paging.ReadAllAsync<OutputRow>(OutputPage, ReadBefore, default);
+        IAsyncEnumerable<OutputRow> backward = database.EnumerateAsync<OutputRow>(account, Before, rows: OutputPage);
         rows.Output.AddRange(await backward.Reverse().ToListAsync().ConfigureAwait(false));
         return found;
 
-        Task<IReadOnlyList<OutputRow>> ReadBefore(OutputRow? later) =>
-            database.QueryAsync<OutputRow>(
-                account,
-                $"""
+        SqlText Before(OutputRow? later) =>
+            $"""
                 SELECT {OutputRow.Columns} FROM iridium_output
                 WHERE {Owned.By(instance)} AND end_offset < {later?.EndOffset ?? rows.OutputEnd + 1}
-                ORDER BY end_offset DESC LIMIT {OutputPage}
-                """
-            );
+                ORDER BY end_offset DESC
+                """;
     }
 
     /// <summary>Returns how many of the first items fit in a batch, which is at least one.</summary>
@@ -156,20 +150,6 @@ internal sealed class ProgramScanner(SqlDatabase database, SqlAccount account)
             count++;
         }
         return count;
-    }
-
-    private static ValueTask<List<(long, ResultRow)>> ReadResultPageAsync(
-        SqlTransaction transaction,
-        long instance,
-        byte[] after
-    )
-    {
-        SqlText next = $"FROM iridium_call r WHERE {Owned.By(instance)} AND key > {after} ORDER BY key";
-        SqlText page = Db.Page("iridium_call", "r", next);
-        return transaction.QueryAsync(
-            $"SELECT sequence, {ResultRow.Columns} FROM iridium_call r WHERE {page} ORDER BY key",
-            row => (row.Long("sequence"), ResultRow.Read(row))
-        );
     }
 
     private static async ValueTask<Dictionary<long, ProgramRows>> ReadBatchAsync(

@@ -137,7 +137,8 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
             WHERE tenant = {TenantTable.IdOf(tenant)} AND deleted_by IS NULL) code
             """;
         HashSet<BlobHash> intact = [];
-        await foreach (Code code in Paging.ReadAllAsync<Code>(Page, ReadAfter, cancellationToken).ConfigureAwait(false))
+        var codes = database.EnumerateAsync<Code>(NodeTask.Administration, After, map: null, Page, cancellationToken);
+        await foreach (Code code in codes.ConfigureAwait(false))
         {
             foreach ((string part, BlobHash hash) in new[] { ("template", code.Template), ("image", code.Image) })
             {
@@ -151,15 +152,12 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
             }
         }
 
-        Task<IReadOnlyList<Code>> ReadAfter(Code? last) =>
-            database.QueryAsync<Code>(
-                NodeTask.Administration,
-                $"""
+        SqlText After(Code? last) =>
+            $"""
                 SELECT name, version, template, image FROM {versions} WHERE (name, version, template)
                     > ({last?.Name ?? ""}, {last?.Version ?? -1}, {last?.Template.Hex ?? ""})
-                ORDER BY name, version, template LIMIT {Page}
-                """
-            );
+                ORDER BY name, version, template
+                """;
     }
 
     private async Task VerifyUsageAsync(string tenant)
