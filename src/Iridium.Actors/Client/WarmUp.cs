@@ -26,7 +26,9 @@ internal static class WarmUp
                     .OpenSessionAsync()
                     .ConfigureAwait(false);
                 await using (session.ConfigureAwait(false))
-                    await session.ViewAsync(VmPart.Registers).ConfigureAwait(false);
+                    await session
+                        .AskAsync<PromptViewed>(new PromptRequest.View(VmPart.Registers))
+                        .ConfigureAwait(false);
             }
             while (IridiumCluster.WhyNotReady(node) is not null && !node.HasStopped)
                 await Task.Delay(10).ConfigureAwait(false);

@@ -5,10 +5,10 @@ namespace Iridium.Runtime.Protocol;
 /// <summary>A request to the VM of a prompt. It is sent once, by a session on the same node.</summary>
 internal abstract record PromptRequest : IRequest, ILocalMessage
 {
-    /// <summary>The reply is <see cref="PromptNames"/>.</summary>
+    /// <summary>The reply has the undefined <see cref="PromptNames"/> whose members the source uses.</summary>
     public sealed record FindUnknownNames(PromptSource Source) : PromptRequest;
 
-    /// <summary>The reply is <see cref="PromptNames"/>.</summary>
+    /// <summary>The reply has the <see cref="PromptNames"/> that complete a partial name. No code runs.</summary>
     public sealed record Complete(string Typed) : PromptRequest;
 
     /// <summary>The reply is <see cref="PromptEvaluated"/>, or <see cref="Busy"/> during an evaluation.</summary>
@@ -18,6 +18,7 @@ internal abstract record PromptRequest : IRequest, ILocalMessage
     /// <summary>The reply is <see cref="PromptEvaluated"/>, or <see cref="Busy"/> if no evaluation has ended.</summary>
     public sealed record ReadOutcome : PromptRequest;
 
+    /// <summary>The running evaluation, if there is one, exits as <see cref="ProgramStatus.Terminated"/>.</summary>
     public sealed record Interrupt : PromptRequest;
 
     /// <summary>The reply is <see cref="PromptViewed"/>.</summary>

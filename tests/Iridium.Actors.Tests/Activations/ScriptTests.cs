@@ -169,13 +169,16 @@ public sealed class ScriptTests : IDisposable
         Assert.Equal("Completed", await NextExitAsync());
         await EvaluateAsync("while True: pass\n");
         await Assert.ThrowsAsync<InvalidOperationException>(() => EvaluateAsync("1"));
-        await session.InterruptAsync();
+        await session.AskAsync<Done>(new PromptRequest.Interrupt());
         Assert.Equal("Terminated", await NextExitAsync());
         await EvaluateAsync("x * 7");
         Assert.Equal("42\nCompleted", await NextExitAsync());
         Assert.Empty((await node.Client.ListScriptsAsync()).Scripts);
 
-        Task EvaluateAsync(string text) => session.EvaluateAsync(new PromptSource.Typed(text, IsComplete: true));
+        Task EvaluateAsync(string text) =>
+            session.AskAsync<PromptEvaluated>(
+                new PromptRequest.Evaluate(new PromptSource.Typed(text, IsComplete: true), [])
+            );
 
         async Task<string> NextExitAsync()
         {

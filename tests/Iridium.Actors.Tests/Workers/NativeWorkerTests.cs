@@ -86,7 +86,7 @@ public sealed class NativeWorkerTests : IDisposable
         IridiumClient client = node.Client.ForTenant(WorkerNode.Tenant);
         await counter.Call<int>("add", 1);
         await using InteractiveSession prompt = await client.OpenSessionAsync();
-        await prompt.ViewAsync(VmPart.Registers);
+        await prompt.AskAsync<PromptViewed>(new PromptRequest.View(VmPart.Registers));
         WorkerDescription first = node.WorkerOf()!;
         Assert.True(first.IsNative);
 
@@ -99,7 +99,7 @@ public sealed class NativeWorkerTests : IDisposable
             node.Cluster.Status.Workers.Any(one => one.ProcessId == first.ProcessId && one.Programs == 1)
         );
         Assert.Equal(2, await counter.Call<int>("add", 1));
-        await prompt.ViewAsync(VmPart.Registers);
+        await prompt.AskAsync<PromptViewed>(new PromptRequest.View(VmPart.Registers));
     }
 
     [NativeFact]

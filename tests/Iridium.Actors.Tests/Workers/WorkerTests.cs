@@ -102,13 +102,10 @@ public sealed class WorkerTests
         Assert.Equal(1, (await program.InspectAsync()).Description.Version);
 
         await using InteractiveSession session = await client.OpenSessionAsync();
-        Assert.IsType<PromptOutcome.Started>(
-            await session.EvaluateAsync(new PromptSource.Typed("x = 6 * 7", IsComplete: true))
-        );
-        Assert.Equal(
-            [("x", "42")],
-            Assert.IsType<VmView.Variables>(await session.ViewAsync(VmPart.Variables)).All.AsEnumerable()
-        );
+        var evaluate = new PromptRequest.Evaluate(new PromptSource.Typed("x = 6 * 7", IsComplete: true), []);
+        Assert.IsType<PromptOutcome.Started>((await session.AskAsync<PromptEvaluated>(evaluate)).Outcome);
+        PromptViewed viewed = await session.AskAsync<PromptViewed>(new PromptRequest.View(VmPart.Variables));
+        Assert.Equal([("x", "42")], Assert.IsType<VmView.Variables>(viewed.View).All.AsEnumerable());
     }
 
     [Fact]

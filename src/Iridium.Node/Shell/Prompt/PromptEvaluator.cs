@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Threading.Channels;
 using Iridium.Actors;
+using Iridium.Runtime.Protocol;
 
 namespace Iridium.Node.Shell;
 
@@ -53,23 +54,20 @@ internal sealed class PromptEvaluator : IAsyncDisposable
     public void WriteInput(string? line) => _evaluation?.Input.Writer.TryWrite(line);
 
     public async Task<VmView> ViewAsync(VmPart part, CancellationToken cancellationToken) =>
-        await (await SessionAsync(cancellationToken)).ViewAsync(part, cancellationToken);
+        (await AskAsync<PromptViewed>(new PromptRequest.View(part), cancellationToken)).View;
 
     /// <returns><see langword="false"/> if nothing was cleared because an evaluation is running.</returns>
     public async Task<bool> ClearAsync(VmPart part, CancellationToken cancellationToken) =>
-        await (await SessionAsync(cancellationToken)).ClearAsync(part, cancellationToken);
+        await AskAsync<IResponse>(new PromptRequest.Clear(part), cancellationToken) is Done;
 
     /// <summary>
     /// Completes a Python name such as <c>order.cou</c>, or a function of a program such as <c>counter.a</c>.
     /// </summary>
     public async Task<ImmutableArray<string>> CompleteAsync(string typed, CancellationToken cancellationToken)
     {
-        ImmutableArray<string> known = await (await SessionAsync(cancellationToken)).CompleteAsync(
-            typed,
-            cancellationToken
-        );
-        if (!known.IsEmpty || typed.Split('.') is not [{ Length: > 0 } program, _])
-            return known;
+        PromptNames known = await AskAsync<PromptNames>(new PromptRequest.Complete(typed), cancellationToken);
+        if (!known.Names.IsEmpty || typed.Split('.') is not [{ Length: > 0 } program, _])
+            return known.Names;
         ProgramInspection inspection = await _client.GetProgram(program).InspectAsync(0, cancellationToken);
         return
         [
@@ -108,8 +106,9 @@ internal sealed class PromptEvaluator : IAsyncDisposable
         }
     }
 
-    private async Task<InteractiveSession> SessionAsync(CancellationToken cancellationToken) =>
-        (await _vm.Value.WaitAsync(cancellationToken)).Session;
+    private async Task<T> AskAsync<T>(PromptRequest request, CancellationToken cancellationToken)
+        where T : class, IResponse =>
+        await (await _vm.Value.WaitAsync(cancellationToken)).Session.AskAsync<T>(request, cancellationToken);
 
     private async Task<PromptEvent> EvaluateOrResetAsync(PromptSource source, Evaluation evaluation)
     {
@@ -133,25 +132,25 @@ internal sealed class PromptEvaluator : IAsyncDisposable
     {
         CancellationToken interrupted = evaluation.Interrupted.Token;
         PromptVm vm = await _vm.Value.WaitAsync(interrupted);
-        ImmutableArray<string> unknown = await vm.Session.FindUnknownNamesAsync(source, interrupted);
+        var find = new PromptRequest.FindUnknownNames(source);
+        ImmutableArray<string> unknown = (await vm.Session.AskAsync<PromptNames>(find, interrupted)).Names;
         bool[] exists = await Task.WhenAll(unknown.Select(name => IsProgramAsync(name, interrupted)));
         interrupted.ThrowIfCancellationRequested();
 
-        PromptOutcome outcome = await vm.Session.EvaluateAsync(
-            source,
-            unknown.Where((_, index) => exists[index]),
-            _disposed.Token
-        );
+        var evaluate = new PromptRequest.Evaluate(source, [.. unknown.Where((_, index) => exists[index])]);
+        PromptOutcome outcome = (await vm.Session.AskAsync<PromptEvaluated>(evaluate, _disposed.Token)).Outcome;
         if (outcome is not PromptOutcome.Started)
             return new PromptEvent.Finished(outcome);
         ProgramExit exit;
-        await using (interrupted.Register(() => _ = vm.Session.InterruptAsync(_disposed.Token)))
+        var interrupt = new PromptRequest.Interrupt();
+        await using (interrupted.Register(() => _ = vm.Session.AskAsync<IResponse>(interrupt, _disposed.Token)))
         {
             exit = await ReadUntilExitAsync(vm, evaluation);
         }
         if (exit.Status == ProgramStatus.Terminated)
             return new PromptEvent.Interrupted();
-        return new PromptEvent.Finished(await vm.Session.GetOutcomeAsync(_disposed.Token));
+        var ended = await vm.Session.AskAsync<PromptEvaluated>(new PromptRequest.ReadOutcome(), _disposed.Token);
+        return new PromptEvent.Finished(ended.Outcome);
     }
 
     private async Task<ProgramExit> ReadUntilExitAsync(PromptVm vm, Evaluation evaluation)
