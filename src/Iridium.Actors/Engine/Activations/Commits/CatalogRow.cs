@@ -320,56 +320,45 @@ internal sealed class CatalogRow(
             IsClaimed ? CommitKind.Append
             : activation.IsNew ? CommitKind.Create
             : CommitKind.Activate;
-        ProgramCommit commit = CommitOf(_record, kind, taken, now, options);
         foreach (ProgramRun send in taken.Runs.Where(run => run is { IsOpenFailure: true, Target: not null }))
         {
             ProgramFailure failure = RunLog.FailureOfSend(send.Cause.Function, send.Outcome, now);
             Change(_state with { LastFailure = failure });
             Tally(failure, now, new OpenFailure(send.Key, Depth: 0));
         }
-        if (_failedTasks is not null)
-            commit = commit with { Runs = [.. commit.Runs, .. _failedTasks] };
-        if (commit.HadFailures != Failures.HasOpen)
-            commit = commit with { HadFailures = Failures.HasOpen };
-        bool mustWake = _mayBeRepaired && isPassivated && program.End is null;
-        (_failedTasks, _mayBeRepaired) = (null, false);
-        if (EventPosition > 0)
-            commit = commit with { EventPosition = Math.Min(EventPosition, _lowestPosition) };
-        _lowestPosition = EventPosition;
         if (taken.Runs.Count > 0)
             activation.Tenant.CountRuns(taken.Runs);
-        if (_failures is { IsEmpty: false })
-            commit = commit with { Failures = _failures.Take() };
-        if (kind == CommitKind.Activate)
-            commit = commit with
-            {
-                PreviousEpoch = activation.Record.Epoch,
-                PreviousFuel = activation.Record.State.Fuel,
-            };
-        if (kind == CommitKind.Create && _originBlobs is null)
-            commit = commit with { IsFromDeployment = activation.Template.Module.Length == 0 };
-        if (kind == CommitKind.Create && activation.Template.Module.Length > 0)
-            commit = commit with { IsStarted = true };
-        if (taken.Snapshot is not null)
-            _snapshotFuel = _meteredFuel;
-        // The point before an upgrade is kept for a restore, as a failure is for the debugger.
-        if (taken.Snapshot is not null && (_hasFailedSinceSnapshot || _originBlobs is not null))
+        bool isModule = activation.Template.Module.Length > 0;
+        bool hasJustEnded = program.End is not null && _state.Status != program.Status;
+        bool hasStartedAgain = program.End is null && _state.Status.IsFinal;
+        // Its events go to a successor. After failed top-level code they keep their pause, or that would run in a loop.
+        bool leavesEvents = hasJustEnded && kind != CommitKind.Create && !program.End!.HasFailedToInitialize;
+        ProgramCommit commit = CommitOf(_record, kind, taken, now, options) with
         {
-            commit = commit with { PinsHistory = true };
+            PreviousEpoch = kind == CommitKind.Activate ? activation.Record.Epoch : 0,
+            PreviousFuel = kind == CommitKind.Activate ? activation.Record.State.Fuel : -1,
+            IsFromDeployment = kind == CommitKind.Create && !isModule && _originBlobs is null,
+            IsStarted = kind == CommitKind.Create && isModule,
+            Runs = _failedTasks is null ? taken.Runs : [.. taken.Runs, .. _failedTasks],
+            Failures = _failures is { IsEmpty: false } ? _failures.Take() : [],
+            HadFailures = Failures.HasOpen,
+            EventPosition = EventPosition > 0 ? Math.Min(EventPosition, _lowestPosition) : 0,
+            WakesEvents = taken.WakesEvents || leavesEvents,
+            DropsWatches = program.End is { IsNameFree: true } || hasStartedAgain,
+            // The point before an upgrade is kept for a restore, as a failure is for the debugger.
+            PinsHistory = taken.Snapshot is not null && (_hasFailedSinceSnapshot || _originBlobs is not null),
+        };
+        bool mustWake = _mayBeRepaired && isPassivated && program.End is null;
+        (_failedTasks, _mayBeRepaired) = (null, false);
+        _lowestPosition = EventPosition;
+        if (taken.Snapshot is not null)
+        {
+            _snapshotFuel = _meteredFuel;
             _hasFailedSinceSnapshot = false;
         }
-        if (program.End is { IsNameFree: true })
-            commit = commit with { DropsWatches = true };
-        bool hasJustEnded = program.End is not null && _state.Status != program.Status;
         // A successor has no state that could keep it on an old version.
         if (hasJustEnded)
             _state = _state with { HeldVersion = 0, Rejection = null };
-        // Its events go to a successor. After failed top-level code they keep their pause, or that would run in a loop.
-        if (hasJustEnded && kind != CommitKind.Create && !program.End!.HasFailedToInitialize)
-            commit = commit with { WakesEvents = true };
-        bool hasStartedAgain = program.End is null && _state.Status.IsFinal;
-        if (hasStartedAgain)
-            commit = commit with { DropsWatches = true };
         bool isRowDue =
             _isStateChanged
             || !IsClaimed
@@ -385,21 +374,18 @@ internal sealed class CatalogRow(
         long usedFuel = _meteredFuel - _state.Fuel + _extraFuel;
         AddUnrecorded(-usedCalls, -usedFuel);
         _extraFuel = 0;
-        if (changesLabels)
-            commit = commit with
-            {
-                Labels = new LabelChange(_state.Labels, program.Labels, _meteredCalls, _meteredFuel),
-            };
+        LabelChange? labels = changesLabels ? new(_state.Labels, program.Labels, _meteredCalls, _meteredFuel) : null;
+        commit = commit with { Labels = labels, UsedCalls = usedCalls, UsedFuel = usedFuel };
         // New labels alone do not rewrite the row and its indexes; see the benchmark `fleet --filter label`.
         if (!writesState)
         {
             _state = _state with { Labels = program.Labels, Calls = _meteredCalls, Fuel = _meteredFuel };
-            return commit with { UsedCalls = usedCalls, UsedFuel = usedFuel };
+            return commit;
         }
         _state = isPassivated ? Passivated(ActiveState(program), program, now) : ActiveState(program);
         if (mustWake)
             _state = _state with { WakeAt = now };
-        commit = commit with { State = _state, OriginBlobs = _originBlobs, UsedCalls = usedCalls, UsedFuel = usedFuel };
+        commit = commit with { State = _state, OriginBlobs = _originBlobs };
         _isStateChanged = false;
         _stateWrittenAt = milliseconds;
         _originBlobs = null;

@@ -65,7 +65,6 @@ internal sealed class StepChannel(
             Failures = row.Failures,
             HeldVersion = row.State.HeldVersion,
             IsOfferedEvents = activation.Upgrade is { Target.Template.HasSubjectHandlers: true },
-            NextEvent = inputs.TakeNextEvent(),
         };
 
     /// <inheritdoc cref="IActivationHost.Send"/>

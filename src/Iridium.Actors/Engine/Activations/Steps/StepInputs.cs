@@ -103,6 +103,7 @@ internal sealed class StepInputs(Activation activation)
             Limits = isLast || ReferenceEquals(limits, _sentLimits) ? null : limits,
             Offer = isLast ? null : _unsentOffer,
             Inputs = [.. _inputs],
+            NextEvent = NextEvent,
         };
         _sentLimits = limits;
         _sentOffer = step.Offer ?? _sentOffer;
@@ -117,12 +118,6 @@ internal sealed class StepInputs(Activation activation)
         _inputs.Clear();
         HasConfirmation = false;
         IsAlarmDue = false;
-    }
-
-    public NextEvent? TakeNextEvent()
-    {
-        NextEvent? next = NextEvent;
         NextEvent = null;
-        return next;
     }
 }
