@@ -1,3 +1,4 @@
+using System.Collections;
 using Iridium.Actors.Engine.Store;
 
 namespace Iridium.Actors.Engine.Activations;
@@ -50,7 +51,7 @@ internal sealed class StoredKeys(bool isComplete)
         if (!_isComplete || _levels.Count == 0)
             return !_isComplete;
         ulong hash = ResultTable.HashOf(key.ToString());
-        return _levels.Exists(level => Contains(level.Words, hash));
+        return _levels.Exists(level => Contains(level.Bits, hash));
     }
 
     public void Add(CallKey key, DateTimeOffset expiresAt, DateTimeOffset now) =>
@@ -74,22 +75,18 @@ internal sealed class StoredKeys(bool isComplete)
         _isComplete = true;
     }
 
-    private static bool Contains(ulong[] level, ulong hash)
+    private static bool Contains(BitArray level, ulong hash)
     {
         for (int probe = 0; probe < Probes; probe++)
         {
-            (int word, ulong mask) = Locate(level, hash, probe);
-            if ((level[word] & mask) == 0)
+            if (!level[Locate(level, hash, probe)])
                 return false;
         }
         return true;
     }
 
-    private static (int Word, ulong Mask) Locate(ulong[] level, ulong hash, int probe)
-    {
-        ulong bit = (hash + (ulong)probe * (hash >> 32 | 1)) % ((ulong)level.Length * 64);
-        return ((int)(bit / 64), 1UL << (int)(bit % 64));
-    }
+    private static int Locate(BitArray level, ulong hash, int probe) =>
+        (int)((hash + (ulong)probe * (hash >> 32 | 1)) % (ulong)level.Length);
 
     private void Add(ulong hash, DateTimeOffset expiresAt, DateTimeOffset now)
     {
@@ -100,26 +97,23 @@ internal sealed class StoredKeys(bool isComplete)
         if (expiresAt > last.ExpiresAt)
             last.ExpiresAt = expiresAt;
         for (int probe = 0; probe < Probes; probe++)
-        {
-            (int word, ulong mask) = Locate(last.Words, hash, probe);
-            last.Words[word] |= mask;
-        }
+            last.Bits[Locate(last.Bits, hash, probe)] = true;
     }
 
     private void AddLevel(DateTimeOffset now)
     {
-        int keys = _levels is [.., var last] ? last.Words.Length * 64 / BitsPerKey : FirstLevelKeys / Growth;
+        int keys = _levels is [.., var last] ? last.Bits.Length / BitsPerKey : FirstLevelKeys / Growth;
         // While levels expire as fast as they fill, they are large enough.
         if (_levels.RemoveAll(level => level.ExpiresAt < now) == 0)
             keys = Math.Min(keys * Growth, MaxLevelKeys);
         if (_levels.Count == MaxLevels)
             return;
-        _levels.Add(new Level(new ulong[keys * BitsPerKey / 64]));
+        _levels.Add(new Level(new BitArray(keys * BitsPerKey)));
         _room = keys;
-        Bytes = _levels.Sum(level => level.Words.Length * sizeof(ulong));
+        Bytes = _levels.Sum(level => level.Bits.Length / 8);
     }
 
-    private sealed record Level(ulong[] Words)
+    private sealed record Level(BitArray Bits)
     {
         /// <summary>When the last of its results expires.</summary>
         public DateTimeOffset ExpiresAt { get; set; }

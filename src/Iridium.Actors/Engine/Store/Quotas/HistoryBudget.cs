@@ -120,24 +120,13 @@ internal sealed class HistoryBudget(SqlDatabase database, StorageScan scan)
     }
 
     /// <returns>The latest period first.</returns>
-    private static async Task<List<Portion>> SumAsync(IAsyncEnumerable<List<StoredPortion>> pages)
-    {
-        Dictionary<(long Period, bool IsLog), long> sums = [];
-        await foreach (List<StoredPortion> page in pages.ConfigureAwait(false))
-        {
-            foreach (StoredPortion portion in page.Where(portion => portion.Period is not null))
-            {
-                (long, bool) key = (portion.Period!.Value, portion.Kind == StorageKind.Log);
-                sums[key] = sums.GetValueOrDefault(key) + portion.Bytes;
-            }
-        }
-        return
-        [
-            .. from sum in sums
-            orderby sum.Key.Period descending
-            select new Portion(sum.Key.Period, sum.Key.IsLog, sum.Value),
-        ];
-    }
+    private static ValueTask<List<Portion>> SumAsync(IAsyncEnumerable<List<StoredPortion>> pages) =>
+        pages
+            .SelectMany(page => page.Where(portion => portion.Period is not null))
+            .AggregateBy(one => (one.Period, IsLog: one.Kind == StorageKind.Log), 0L, (sum, one) => sum + one.Bytes)
+            .Select(sum => new Portion(sum.Key.Period!.Value, sum.Key.IsLog, sum.Value))
+            .OrderByDescending(portion => portion.Period)
+            .ToListAsync();
 
     private sealed record Portion(long Period, bool IsLog, long Bytes);
 }
