@@ -107,7 +107,7 @@ public sealed class StorageTests : StoreTest
     public async Task An_estimate_never_refuses()
     {
         await CreateAsync("p");
-        Store.Database.Storage.Add(Tenant, 1_000_000);
+        Store.Database.Storage[Tenant].Add(1_000_000);
 
         Assert.Null(await Account.AdmitAsync(StorageNeed.NewData, 10, limit: 10_000));
         Assert.NotNull(await Account.AdmitAsync(StorageNeed.NewData, 10_000, limit: 10_000));
@@ -123,7 +123,7 @@ public sealed class StorageTests : StoreTest
         };
         database.Storage[Tenant].Observe(new() { StoredBytes = stored }, new() { MaxStoredBytes = 1L << 30 }, null);
 
-        database.Storage.Add(Tenant, added);
+        database.Storage[Tenant].Add(added);
 
         Assert.Equal(timers, time.Timers);
     }

@@ -54,7 +54,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             .WriteAsync(tenant, "import", transaction => WriteAsync(transaction, batch))
             .ConfigureAwait(false);
         _stagedBatches++;
-        database.Storage.Add(tenant, batch.StoredBytes);
+        database.Storage[tenant].Add(batch.StoredBytes);
         // These are counted too, or a failover that loses the last one would publish a truncated blob.
         foreach (Func<SqlTransaction, ValueTask<bool>> step in BlobTable.RemainingSteps(batch.Blobs))
             await StepAsync(step).ConfigureAwait(false);
@@ -120,7 +120,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         try
         {
             await _imports.AbandonAsync(tenant, _id, TenantId).ConfigureAwait(false);
-            database.Storage.NoteChange(tenant);
+            database.Storage[tenant].NoteChange();
             // The count that has refused the archive would refuse the tenant's calls too.
             if (_hasFilledTenant)
                 await database.Storage[tenant].CountAsync().ConfigureAwait(false);

@@ -155,9 +155,9 @@ internal sealed class DraftTable(SqlDatabase database)
             })
             .ConfigureAwait(false);
         if (growth > 0)
-            database.Storage.Add(tenant, growth);
+            database.Storage[tenant].Add(growth);
         else
-            database.Storage.NoteChange(tenant);
+            database.Storage[tenant].NoteChange();
     }
 
     /// <param name="mayDelete">Gets the draft under the tenant's lock. It can throw.</param>
@@ -173,7 +173,7 @@ internal sealed class DraftTable(SqlDatabase database)
             )
             .ConfigureAwait(false);
         // A deploy may have deleted it.
-        database.Storage.NoteChange(tenant);
+        database.Storage[tenant].NoteChange();
         return isDeleted;
     }
 

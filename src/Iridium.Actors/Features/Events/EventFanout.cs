@@ -98,7 +98,7 @@ internal sealed class EventFanout(SqlDatabase database, EventLog log)
         );
         EventRoute[] routes = await database.WriteAsync(tenant, "route", WriteAsync).ConfigureAwait(false);
         // A publisher adds its routes again, which can only bring the next count forward.
-        database.Storage.Add(tenant, 2 * EventLog.RowBytes * routes.Length);
+        database.Storage[tenant].Add(2 * EventLog.RowBytes * routes.Length);
         return routes;
 
         async ValueTask<EventRoute[]> WriteAsync(SqlTransaction transaction)

@@ -103,7 +103,7 @@ internal sealed class EventPublisher(
     {
         // An event is unfinished work until its runs have ended, and history from then on.
         long size = published.CalculateSize() + EventLog.RowBytes * (1 + 2L * publication.Routes.Length);
-        store.Database.Storage.Add(owner.Name, publication.Routes.Length > 0 ? size : 0, size);
+        store.Database.Storage[owner.Name].Add(publication.Routes.Length > 0 ? size : 0, size);
         // A client does not wait for fuel, so its debt could otherwise stop the tenant's programs for hours.
         if (published.IsOccurrence)
             owner.Pay(RouteTime);

@@ -87,7 +87,7 @@ internal sealed class Redeliverer(string tenant, NodeServices node, ProgramStore
         // These events were history, and are unfinished work again.
         List<ExaminedEvent> queued = page.FindAll(logged => logged.Deliveries.Length > 0);
         long bytes = queued.Sum(logged => logged.Bytes + (1 + 2 * logged.Deliveries.Length) * EventLog.RowBytes);
-        store.Database.Storage.Add(tenant, bytes);
+        store.Database.Storage[tenant].Add(bytes);
         if (scope.LastRun > 0 && calls + queued.Count > 0)
             node.Inbox.NudgeNotices(tenant);
         foreach (string target in queued.SelectMany(one => one.Deliveries).Select(one => one.Route.Target).Distinct())

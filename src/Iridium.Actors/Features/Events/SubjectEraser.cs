@@ -96,7 +96,7 @@ internal sealed class SubjectEraser(SqlDatabase database, string tenant, string 
         if (await database.FindAsync<long?>(tenant, $"SELECT {_tenant} AS id").ConfigureAwait(false) is not { } id)
             return;
         await new Deletions(database).PurgeTenantAsync(tenant, id).ConfigureAwait(false);
-        database.Storage.NoteChange(tenant);
+        database.Storage[tenant].NoteChange();
         await database.ScrubAsync(tenant).ConfigureAwait(false);
     }
 

@@ -181,7 +181,7 @@ internal sealed class HealthSweep(ProgramStore store, ILogger logger)
         await transaction.FlushAsync();
         if (dropped.Changes > 0)
             logger.HealthEventMissed(name);
-        store.Database.Storage.Add(name, storedBytes: 0, EventLog.RowBytes + published.CalculateSize());
+        store.Database.Storage[name].Add(storedBytes: 0, EventLog.RowBytes + published.CalculateSize());
     }
 
     private async ValueTask<(bool, StoredEvent?)> WarnAsync(SqlTransaction transaction, long tenant, DateTimeOffset now)

@@ -53,7 +53,7 @@ internal sealed class AskTable(ProgramStore store)
         long bytes = await store
             .Database.WriteAsync(tenant, "asks", write => AddAsync(write, tenant, asks))
             .ConfigureAwait(false);
-        store.Database.Storage.Add(tenant, storedBytes: 0, bytes);
+        store.Database.Storage[tenant].Add(storedBytes: 0, bytes);
     }
 
     /// <summary>Counts the asks that a deployment has answered and has failed, among its latest runs.</summary>

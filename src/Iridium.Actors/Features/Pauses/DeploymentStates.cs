@@ -118,7 +118,7 @@ internal sealed class DeploymentStates(SqlDatabase database)
             return;
         while (await ContinueDisablingAsync(tenant, pause, now).ConfigureAwait(false))
             continue;
-        database.Storage.NoteChange(tenant);
+        database.Storage[tenant].NoteChange();
     }
 
     /// <summary>Cancels a page of a disabled deployment's events, or else ends a page of its programs.</summary>

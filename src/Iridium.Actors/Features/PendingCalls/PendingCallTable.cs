@@ -158,7 +158,7 @@ internal sealed class PendingCallTable(SqlDatabase database)
                 throw;
         }
         StoredPendingCall opened = await InsertAsync(tenant, call, arguments, owner).ConfigureAwait(false);
-        database.Storage.Add(tenant, bytes);
+        database.Storage[tenant].Add(bytes);
         return opened;
     }
 
@@ -286,7 +286,7 @@ internal sealed class PendingCallTable(SqlDatabase database)
             .FinishClosuresAsync(pending.Call.Tenant, pending.Row.Instance)
             .ConfigureAwait(false);
         bool isDecided = await WriteDecisionAsync(pending, decision, now).ConfigureAwait(false);
-        database.Storage.Add(pending.Call.Tenant, bytes);
+        database.Storage[pending.Call.Tenant].Add(bytes);
         return isDecided;
     }
 

@@ -74,7 +74,7 @@ internal sealed class SecretTable(SqlDatabase database)
                 .Storage.RequireRoomAsync(secret.Tenant, bytes, maxStoredBytes, "The secret")
                 .ConfigureAwait(false);
         bool isSet = await WriteAsync(secret, seen).ConfigureAwait(false);
-        database.Storage.Add(secret.Tenant, bytes);
+        database.Storage[secret.Tenant].Add(bytes);
         return isSet;
     }
 

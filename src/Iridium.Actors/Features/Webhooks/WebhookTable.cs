@@ -40,7 +40,7 @@ internal sealed class WebhookTable(SqlDatabase database)
         if (!await database.FindAsync<bool>(tenant, exists).ConfigureAwait(false))
             await database.Storage.RequireRoomAsync(tenant, RowBytes, maxBytes, "The webhook").ConfigureAwait(false);
         StoredSecret webhook = await WriteAsync(tenant, name, make).ConfigureAwait(false);
-        database.Storage.Add(tenant, RowBytes);
+        database.Storage[tenant].Add(RowBytes);
         return webhook;
     }
 

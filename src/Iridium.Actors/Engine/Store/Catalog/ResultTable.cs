@@ -143,7 +143,7 @@ internal sealed class ResultTable(SqlDatabase database)
         var pages = Enumerable.Range(0, lanes).Select(_ => database.WriteAsync(NodeTask.Housekeeping, "sweep", Delete));
         bool[] areFull = await Task.WhenAll(pages).ConfigureAwait(false);
         foreach (string tenant in tenants.Select(tenant => tenant.Name).OfType<string>())
-            database.Storage.NoteChange(tenant);
+            database.Storage[tenant].NoteChange();
         return areFull.Contains(true);
 
         // The lanes skip each other's rows, and those that a commit is replacing.

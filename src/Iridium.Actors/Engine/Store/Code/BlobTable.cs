@@ -92,7 +92,7 @@ internal sealed class BlobTable(SqlDatabase database)
                 return true;
             })
             .ConfigureAwait(false);
-        database.Storage.Add(owner.Tenant, Math.Max(bytes, RowBytes));
+        database.Storage[owner.Tenant].Add(Math.Max(bytes, RowBytes));
         await EndPutAsync(database, owner.Tenant, hashes.Zip(blobs)).ConfigureAwait(false);
         return hashes;
     }

@@ -142,7 +142,7 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
             .ConfigureAwait(false);
         foreach (PendingCommit commit in commits.Where(commit => commit.Outcome == CommitOutcome.Committed))
         {
-            database.Storage.Add(commit.Tenant, commit.StoredBytes, commit.HistoryBytes);
+            database.Storage[commit.Tenant].Add(commit.StoredBytes, commit.HistoryBytes);
             if (commit.FailureBytes is > 0 and var kept)
                 database.Storage[commit.Tenant].AddGrowth(commit.Instance, kept);
             commit.Commit.HasWokenNotices = commit.WokenNotices?.Count > 0;

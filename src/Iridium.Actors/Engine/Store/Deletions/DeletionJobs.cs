@@ -116,7 +116,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
         await database
             .DeleteAsync(job.Description.Tenant, transaction => CompleteAsync(transaction, job, now))
             .ConfigureAwait(false);
-        database.Storage.NoteChange(job.Description.Tenant);
+        database.Storage[job.Description.Tenant].NoteChange();
         return deleted;
     }
 

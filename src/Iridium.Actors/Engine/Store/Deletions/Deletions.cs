@@ -67,7 +67,7 @@ internal sealed class Deletions(SqlDatabase database)
         while (!await database.DeleteAsync(program.Id.Tenant, DeletePageAsync).ConfigureAwait(false))
             continue;
         if (deleted is not null)
-            database.Storage.NoteChange(program.Id.Tenant);
+            database.Storage[program.Id.Tenant].NoteChange();
         return deleted;
 
         async ValueTask<bool> DeletePageAsync(SqlTransaction transaction)

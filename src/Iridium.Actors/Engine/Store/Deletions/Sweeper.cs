@@ -75,7 +75,7 @@ internal sealed class Sweeper(ProgramStore store, StoreOptions options)
             }
         }
         while (_changedTenants.TryDequeue(out string? tenant))
-            store.Database.Storage.NoteChange(tenant);
+            store.Database.Storage[tenant].NoteChange();
         failure?.Throw();
         return hasMore;
     }

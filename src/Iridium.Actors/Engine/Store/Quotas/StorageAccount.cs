@@ -139,7 +139,7 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, FairSe
             NoteChange();
     }
 
-    /// <inheritdoc cref="StorageMeter.NoteChange"/>
+    /// <summary>Has it counted again in the background, because rows were deleted or have become history.</summary>
     public void NoteChange()
     {
         lock (_gate)
@@ -177,7 +177,8 @@ internal sealed class StorageAccount(string tenant, SqlDatabase database, FairSe
         }
     }
 
-    public void Add(long storedBytes, long historyBytes)
+    /// <summary>Notes about how much a transaction has added.</summary>
+    public void Add(long storedBytes, long historyBytes = 0)
     {
         bool mustWatch;
         bool mustCount;

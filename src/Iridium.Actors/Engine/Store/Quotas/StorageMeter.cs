@@ -23,7 +23,7 @@ internal sealed class StorageMeter(SqlDatabase database, ILogger logger)
             ? known
             : _accounts.GetOrAdd(tenant, new StorageAccount(tenant, database, _scans, logger));
 
-    /// <summary>Admits a write. Call it before the transaction, and <see cref="Add"/> after it.</summary>
+    /// <summary>Admits a write before its transaction. Call <see cref="StorageAccount.Add"/> after that.</summary>
     /// <param name="subject">What is to be added, as the start of a sentence.</param>
     /// <exception cref="QuotaExceededException">A fresh count shows that the tenant has no room.</exception>
     public async Task RequireRoomAsync(
@@ -49,15 +49,6 @@ internal sealed class StorageMeter(SqlDatabase database, ILogger logger)
         Task.WhenAll(
             _accounts.Values.Where(account => account.MayBeNearlyFull).Select(account => account.CountAsync())
         );
-
-    /// <summary>Notes about how much a transaction has added.</summary>
-    public void Add(string tenant, long storedBytes, long historyBytes = 0) =>
-        this[tenant].Add(storedBytes, historyBytes);
-
-    /// <summary>
-    /// Has a tenant counted again in the background, because rows were deleted or have become history.
-    /// </summary>
-    public void NoteChange(string tenant) => this[tenant].NoteChange();
 
     /// <summary>Returns when a count that no limit depends on may start. Those of all tenants take turns.</summary>
     public TimeSpan ReserveRoutineCount()

@@ -35,7 +35,7 @@ internal sealed record UsageRecount(long Tenant, long Repairs, long Counted, lon
             );
             if (found is not [var (id, repairs)])
                 return null;
-            TenantUsage counted = await TenantTable.ReadUsageAsync(transaction, id);
+            TenantUsage counted = (await TenantTable.ReadAsync(transaction, id)).Usage;
             long programs = 0;
             for (string? after = ""; after is not null && !cancellationToken.IsCancellationRequested; )
             {

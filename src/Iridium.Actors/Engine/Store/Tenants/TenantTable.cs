@@ -86,9 +86,6 @@ internal sealed class TenantTable(SqlDatabase database)
     public IAsyncEnumerable<TenantDescription> ReadAllAsync(int pageSize, CancellationToken cancellationToken) =>
         Paging.ReadAllAsync<TenantDescription>(pageSize, last => ListAsync(last?.Name, pageSize), cancellationToken);
 
-    public static async ValueTask<TenantUsage> ReadUsageAsync(SqlTransaction transaction, long tenant) =>
-        (await ReadAsync(transaction, tenant)).Usage;
-
     public static async ValueTask<TenantDescription> ReadAsync(SqlTransaction transaction, long tenant) =>
         (await transaction.QueryAsync($"{Select} WHERE id = {tenant}", Read))[0];
 

@@ -141,7 +141,7 @@ internal sealed class Notices(SqlDatabase database)
                 );
             })
             .ConfigureAwait(false);
-        database.Storage.Add(tenant, bytes, 0);
+        database.Storage[tenant].Add(bytes, 0);
     }
 
     /// <summary>Wakes what waits for programs that a job will delete, or that an archive has not brought.</summary>
