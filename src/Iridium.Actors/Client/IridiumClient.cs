@@ -220,8 +220,6 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     /// Compiles Python against the tenant's host functions, in a worker of the tenant. A deploy does
     /// this too.
     /// </summary>
-    /// <param name="source">The program.</param>
-    /// <param name="cancellationToken">Cancels the compilation.</param>
     /// <returns>The image or the errors. Invalid source causes no exception.</returns>
     public Task<CompilationResult> CompileAsync(ProgramSource source, CancellationToken cancellationToken = default) =>
         CompileWithAsync(deployment: "", source, new Grants(), cancellationToken);

@@ -34,7 +34,6 @@ internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridi
     /// </summary>
     /// <param name="batch">The action and the filter.</param>
     /// <param name="dryRun">Whether to also try a call or a retry on copies of the programs.</param>
-    /// <param name="cancellationToken">Cancels the preview.</param>
     /// <exception cref="ArgumentException">The batch is incomplete or contradictory.</exception>
     /// <exception cref="ProgramNotFoundException">There is no such deployment.</exception>
     public Task<BatchPreview> PreviewAsync(

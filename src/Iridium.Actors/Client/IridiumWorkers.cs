@@ -9,8 +9,6 @@ namespace Iridium.Actors.Client;
 internal static class IridiumWorkers
 {
     /// <summary>Starts one worker as a node with these options would, and stops it again.</summary>
-    /// <param name="options">The node's options.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>Why the operating system does not confine the worker; <see langword="null"/> if it does.</returns>
     /// <exception cref="NodeUnavailableException">
     /// No worker can be started, or it is not confined although that is required.

@@ -114,7 +114,6 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     /// <see cref="ProgramExited"/>.
     /// </summary>
     /// <param name="offset">As for <see cref="ReadOutputAsync"/>; <see cref="long.MaxValue"/> skips all output.</param>
-    /// <param name="cancellationToken">Cancels the enumeration.</param>
     public IAsyncEnumerable<IProgramUpdate> SubscribeAsync(
         long offset = 0,
         CancellationToken cancellationToken = default

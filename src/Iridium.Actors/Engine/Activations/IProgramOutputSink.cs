@@ -9,7 +9,5 @@ internal interface IProgramOutputSink
     /// Called on the program's thread, before any later reply or call of that program is sent. It must return quickly.
     /// Output that was not yet stored when a node failed is delivered again, with the same offset.
     /// </summary>
-    /// <param name="program">The program that printed.</param>
-    /// <param name="chunk">What it printed.</param>
     void Write(ProgramId program, OutputChunk chunk);
 }

@@ -8,7 +8,6 @@ internal static class DeadProcessRule
     /// loopback address, which cannot be partitioned.
     /// </summary>
     /// <param name="status">The status of the member's port.</param>
-    /// <param name="members">The number of members.</param>
     /// <param name="alive">How many of them, including this node, are reachable and accept connections.</param>
     public static bool IsDead(PortStatus status, int members, int alive) =>
         status switch

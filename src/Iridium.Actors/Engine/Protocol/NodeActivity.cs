@@ -48,11 +48,8 @@ internal sealed record ActivityInterval(DateTimeOffset Start, long Calls, long F
     /// Returns the upper bound of an item of <see cref="Latencies"/>. The bounds start at 0.1 ms and double every two
     /// items.
     /// </summary>
-    /// <param name="index">The item's index.</param>
     public static TimeSpan LatencyBound(int index) => TimeSpan.FromMilliseconds(0.1 * Math.Pow(2, index / 2.0));
 }
 
 /// <summary>A failure and the program that it happened in.</summary>
-/// <param name="Program">The program.</param>
-/// <param name="Failure">The failure.</param>
 internal sealed record RecentFailure(ProgramId Program, ProgramFailure Failure);

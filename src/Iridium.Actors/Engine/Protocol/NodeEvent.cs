@@ -4,7 +4,6 @@ namespace Iridium.Actors.Engine.Protocol;
 internal abstract record NodeEvent;
 
 /// <summary>A member's state changed.</summary>
-/// <param name="Change">What happened.</param>
 /// <param name="Alias">The member's alias, or its host and port if that is not known.</param>
 /// <param name="Address">The member's Akka.NET address.</param>
 /// <param name="Status">The member's Akka.Cluster status, such as <c>Up</c>.</param>
@@ -13,7 +12,6 @@ internal sealed record MemberChanged(MemberChange Change, string Alias, string A
 /// <summary>
 /// An older member has this node's alias. The node accepts no programs; the application decides whether it leaves.
 /// </summary>
-/// <param name="Alias">The alias.</param>
 /// <param name="Holder">The address of the member that keeps it.</param>
 internal sealed record AliasTaken(string Alias, string Holder) : NodeEvent;
 

@@ -26,7 +26,6 @@ internal sealed record StoreReport(string Description, int SchemaVersion, Immuta
 internal sealed record HeldSnapshot(string Holder, long Transactions, TimeSpan? Duration, string Remedy);
 
 /// <summary>A node that has registered in a store.</summary>
-/// <param name="Alias">Its alias.</param>
 /// <param name="Address">Its Akka.NET address.</param>
 /// <param name="Silence">
 /// How long ago it last wrote to the store, by the database's clock. A live node does so every few seconds.

@@ -12,11 +12,8 @@ internal sealed record ProgramSummary(ImmutableArray<StatusCount> Statuses, Immu
 }
 
 /// <summary>The number of programs in a status.</summary>
-/// <param name="Status">The status.</param>
-/// <param name="Count">The number of programs.</param>
 internal sealed record StatusCount(ProgramStatus Status, long Count);
 
 /// <summary>The number of programs that wait at a line.</summary>
 /// <param name="WaitingAt">Their <see cref="ProgramDescription.WaitingAt"/>.</param>
-/// <param name="Count">The number of programs.</param>
 internal sealed record LineCount(SourceLocation WaitingAt, long Count);

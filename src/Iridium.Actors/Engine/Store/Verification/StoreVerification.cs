@@ -31,11 +31,8 @@ internal sealed record StoreVerification(
 );
 
 /// <summary>One piece of damage in a store.</summary>
-/// <param name="Kind">What kind of data is damaged.</param>
 /// <param name="Tenant">The tenant that it belongs to; <see langword="null"/> if that is unknown.</param>
 /// <param name="Subject">The program or deployment that it belongs to; empty for the tenant as a whole.</param>
-/// <param name="Problem">What is wrong.</param>
-/// <param name="Advice">What to do next.</param>
 internal sealed record StoreFinding(
     StoreFindingKind Kind,
     string? Tenant,
