@@ -73,24 +73,14 @@ internal sealed class EscapeCodec(bool isRaw) : Codec(isRaw ? "rawunicodeescape"
             length = 1;
             return '\\';
         }
-        if (bytes.Length >= 2 + digits)
-        {
-            bool isNumber = int.TryParse(
-                bytes.Slice(2, digits),
-                NumberStyles.AllowHexSpecifier,
-                CultureInfo.InvariantCulture,
-                out int code
-            );
-            if (isNumber && code is >= 0 and <= 0x10FFFF)
-            {
-                length = 2 + digits;
-                return code;
-            }
-        }
         while (length < Math.Min(2 + digits, bytes.Length) && char.IsAsciiHexDigit((char)bytes[length]))
             length++;
+        long code =
+            length < 2 + digits ? -1 : long.Parse(bytes[2..length], NumberStyles.AllowHexSpecifier, provider: null);
+        if (code is >= 0 and <= 0x10FFFF)
+            return (int)code;
         error =
-            length < 2 + digits ? $"truncated \\{(char)bytes[1]}{"XXXXXXXX"[..digits]} escape"
+            code < 0 ? $"truncated \\{(char)bytes[1]}{"XXXXXXXX"[..digits]} escape"
             : isRaw ? "\\Uxxxxxxxx out of range"
             : "illegal Unicode character";
         return 0;
