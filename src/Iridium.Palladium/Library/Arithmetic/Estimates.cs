@@ -153,11 +153,5 @@ internal static class Estimates
     }
 
     [Bounded("It builds static tables.")]
-    private static T[] Table<T>(int count, Func<int, T> entry)
-    {
-        var table = new T[count];
-        for (int index = 0; index < count; index++)
-            table[index] = entry(index);
-        return table;
-    }
+    private static T[] Table<T>(int count, Func<int, T> entry) => [.. Enumerable.Range(0, count).Select(entry)];
 }

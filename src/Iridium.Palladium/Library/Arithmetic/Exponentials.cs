@@ -54,20 +54,13 @@ internal static class Exponentials
     public static double Log1p(double number)
     {
         if (!(number > -1) || double.IsInfinity(number))
-            return number == -1 ? double.NegativeInfinity
-                : number < -1 ? double.NaN
-                : number;
+            return Log(1 + number);
         if (Math.Abs(number) < 1e-3)
             return DoubleDouble.IsTiny(number) ? number : NearOne(number).High;
-        DoubleDouble sum = DoubleDouble.Sum(1, number);
-        return (LogExact(sum.High) + sum.Low / sum.High).High;
+        return LogExact(DoubleDouble.Sum(1, number)).High;
     }
 
-    public static double LogOfRatio(DoubleDouble above, DoubleDouble below)
-    {
-        DoubleDouble ratio = above / below;
-        return (LogExact(ratio.High) + ratio.Low / ratio.High).High;
-    }
+    public static DoubleDouble LogExact(DoubleDouble number) => LogExact(number.High) + number.Low / number.High;
 
     /// <summary>Like C's <c>pow</c>, including its special cases.</summary>
     public static double Pow(double number, double exponent)

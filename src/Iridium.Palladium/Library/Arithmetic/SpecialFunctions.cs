@@ -111,12 +111,9 @@ internal static class SpecialFunctions
         DoubleDouble sum = 0;
         for (int term = Stirling.Length - 1; term >= 0; term--)
             sum = sum * square + Stirling[term];
-        DoubleDouble result = (number - 0.5) * Log(number) - number + HalfLogTau + sum * inverse;
-        return product.High == 1 ? result : result - Log(product);
+        DoubleDouble result = (number - 0.5) * Exponentials.LogExact(number) - number + HalfLogTau + sum * inverse;
+        return product.High == 1 ? result : result - Exponentials.LogExact(product);
     }
-
-    private static DoubleDouble Log(DoubleDouble number) =>
-        Exponentials.LogExact(number.High) + number.Low / number.High;
 
     private static double SineOfPi(double number)
     {

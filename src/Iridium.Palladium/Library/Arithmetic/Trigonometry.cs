@@ -144,20 +144,16 @@ internal static class Trigonometry
         return -turn & 3;
     }
 
-    public static DoubleDouble Sine(DoubleDouble number)
-    {
-        DoubleDouble square = number * number;
-        DoubleDouble sum = Inverses[Terms];
-        for (int term = Terms - 2; term >= 1; term -= 2)
-            sum = Inverses[term] - sum * square;
-        return sum * number;
-    }
+    public static DoubleDouble Sine(DoubleDouble number) => Series(number, Terms) * number;
 
-    public static DoubleDouble Cosine(DoubleDouble number)
+    public static DoubleDouble Cosine(DoubleDouble number) => Series(number, Terms - 1);
+
+    /// <summary>The Taylor series of the cosine, or for an odd last term that of <c>sin(x) / x</c>.</summary>
+    private static DoubleDouble Series(DoubleDouble number, int lastTerm)
     {
         DoubleDouble square = number * number;
-        DoubleDouble sum = Inverses[Terms - 1];
-        for (int term = Terms - 3; term >= 0; term -= 2)
+        DoubleDouble sum = Inverses[lastTerm];
+        for (int term = lastTerm - 2; term >= 0; term -= 2)
             sum = Inverses[term] - sum * square;
         return sum;
     }

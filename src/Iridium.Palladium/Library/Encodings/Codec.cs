@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Text;
 using Iridium.Vm.Values;
 
@@ -97,16 +96,14 @@ internal sealed class WideCodec(string name, int size, bool isBigEndian, bool ha
             return 0;
         if (size == 4)
         {
-            int code = isBigEndian
-                ? BinaryPrimitives.ReadInt32BigEndian(bytes)
-                : BinaryPrimitives.ReadInt32LittleEndian(bytes);
+            int code = ReadWord(bytes);
             if (code is >= 0xD800 and < 0xE000)
                 error = "code point in surrogate code point range(0xd800, 0xe000)";
             else if (!Rune.IsValid(code))
                 error = "code point not in range(0x110000)";
             return code;
         }
-        char first = Unit(bytes);
+        var first = (char)ReadWord(bytes);
         if (!char.IsSurrogate(first))
             return first;
         if (char.IsLowSurrogate(first))
@@ -116,12 +113,12 @@ internal sealed class WideCodec(string name, int size, bool isBigEndian, bool ha
             error = "unexpected end of data";
             length = bytes.Length;
         }
-        else if (!char.IsLowSurrogate(Unit(bytes[2..])))
+        else if (!char.IsLowSurrogate((char)ReadWord(bytes[2..])))
             error = "illegal UTF-16 surrogate";
         if (error is not null)
             return first;
         length = 4;
-        return char.ConvertToUtf32(first, Unit(bytes[2..]));
+        return char.ConvertToUtf32(first, (char)ReadWord(bytes[2..]));
     }
 
     public override byte[] EncodeSurrogate(int code)
@@ -154,10 +151,13 @@ internal sealed class WideCodec(string name, int size, bool isBigEndian, bool ha
         return size;
     }
 
-    private char Unit(ReadOnlySpan<byte> bytes) =>
-        (char)(
-            isBigEndian ? BinaryPrimitives.ReadUInt16BigEndian(bytes) : BinaryPrimitives.ReadUInt16LittleEndian(bytes)
-        );
+    private int ReadWord(ReadOnlySpan<byte> bytes)
+    {
+        int word = 0;
+        for (int index = 0; index < size; index++)
+            word |= bytes[isBigEndian ? size - 1 - index : index] << 8 * index;
+        return word;
+    }
 }
 
 /// <summary>ASCII and Latin-1, which map the first code points directly to bytes.</summary>

@@ -186,10 +186,8 @@ internal static class Encodings
                 case "surrogatepass" when codec.EncodeSurrogate(code) is { } passed:
                     bytes.AddRange(passed);
                     break;
-                case "surrogateescape" or "surrogatepass":
-                    return TryHandleError(ref call, bytes, codec, text, offset, end, "strict");
                 default:
-                    throw new ProgramError(ErrorKind.LookupError, $"unknown error handler name '{errors}'");
+                    return TryHandleError(ref call, bytes, codec, text, offset, end, "strict");
             }
         }
         return true;
@@ -222,10 +220,8 @@ internal static class Encodings
                 break;
             case "xmlcharrefreplace" or "namereplace":
                 throw ProgramErrors.Type("don't know how to handle UnicodeDecodeError in error callback");
-            case "strict" or "surrogateescape" or "surrogatepass":
-                return false;
             default:
-                throw new ProgramError(ErrorKind.LookupError, $"unknown error handler name '{errors}'");
+                return false;
         }
         return true;
     }

@@ -20,8 +20,9 @@ internal static class Deflate
     /// <summary>The number of earlier positions searched for the longest match.</summary>
     private const int MaxChainLength = 32;
 
-    public static readonly (int Base, int Bits)[] Lengths = MakeSteps(3, 4, 8, 28);
-    public static readonly (int Base, int Bits)[] Distances = MakeSteps(1, 2, 4, 30);
+    /// <summary>The longest match has a code of its own.</summary>
+    public static readonly (int Base, int Bits)[] Lengths = [.. MakeSteps(MinLength, 4, 28), (MaxLength, 0)];
+    public static readonly (int Base, int Bits)[] Distances = [.. MakeSteps(1, 2, 30)];
 
     /// <summary>Compresses into whole bytes, so that the results of several calls can be concatenated.</summary>
     /// <param name="isStored">Whether to store the bytes without compressing them.</param>
@@ -55,11 +56,12 @@ internal static class Deflate
             }
             else
             {
-                WriteSymbol(writer, 257 + WriteStep(Lengths, length, out int lengthBits, out int lengthRest));
-                writer.Write(lengthRest, lengthBits);
-                int code = WriteStep(Distances, distance, out int distanceBits, out int distanceRest);
+                int code = CodeOf(Lengths, length);
+                WriteSymbol(writer, 257 + code);
+                writer.Write(length - Lengths[code].Base, Lengths[code].Bits);
+                code = CodeOf(Distances, distance);
                 writer.WriteReversed(code, 5);
-                writer.Write(distanceRest, distanceBits);
+                writer.Write(distance - Distances[code].Base, Distances[code].Bits);
             }
             meter.Work(2 + length / 2);
             for (int end = index + length; index < end; index++)
@@ -120,13 +122,11 @@ internal static class Deflate
         return (best, distance);
     }
 
-    private static int WriteStep((int Base, int Bits)[] steps, int value, out int bits, out int rest)
+    private static int CodeOf((int Base, int Bits)[] steps, int value)
     {
         int code = steps.Length - 1;
         while (steps[code].Base > value)
             code--;
-        (int start, bits) = steps[code];
-        rest = value - start;
         return code;
     }
 
@@ -145,20 +145,14 @@ internal static class Deflate
     /// <summary>
     /// Builds the code table for ranges that double in size: each range's base value and number of extra bits.
     /// </summary>
-    private static (int Base, int Bits)[] MakeSteps(int first, int perSize, int plain, int count)
+    private static IEnumerable<(int Base, int Bits)> MakeSteps(int first, int perSize, int count)
     {
-        var steps = new MeteredList<(int, int)>(Meter.Unlimited());
-        int next = first;
         for (int code = 0; code < count; code++)
         {
-            int bits = code < plain ? 0 : (code - plain) / perSize + 1;
-            steps.Add((next, bits));
-            next += 1 << bits;
+            int bits = Math.Max(0, code / perSize - 1);
+            yield return (first, bits);
+            first += 1 << bits;
         }
-        // The maximum match length has its own code.
-        if (first == 3)
-            steps.Add((MaxLength, 0));
-        return steps.ToArray();
     }
 
     private sealed class BitWriter(Meter meter)

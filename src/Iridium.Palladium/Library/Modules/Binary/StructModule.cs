@@ -91,18 +91,9 @@ internal static class StructModule
         if (Pack(ref call, call.Object<TupleObject>(3), "pack_into").Ref is not BytesObject packed)
             return default;
         ReadOnlySpan<byte> bytes = packed.Bytes;
-        long offset = call.Integer(2);
-        if (offset < 0)
-            offset += buffer.Length;
-        if (offset < 0 || offset > buffer.Length - bytes.Length)
-        {
-            throw StructFormat.Fail(
-                $"pack_into requires a buffer of at least {offset + bytes.Length} bytes for packing "
-                    + $"{bytes.Length} bytes at offset {offset} (actual buffer size is {buffer.Length})"
-            );
-        }
+        int offset = ReadOffset(ref call, bytes.Length, buffer.Length, "pack_into", "packing");
         call.Meter.Scan<byte>(bytes.Length);
-        bytes.CopyTo(buffer[(int)offset..]);
+        bytes.CopyTo(buffer[offset..]);
         return Value.None;
     }
 
@@ -131,14 +122,22 @@ internal static class StructModule
     {
         StructFormat format = Format(ref call);
         ReadOnlySpan<byte> bytes = BytesLike.Read(call[1]);
+        int offset = ReadOffset(ref call, format.Size, bytes.Length, "unpack_from", "unpacking");
+        return Read(call.Meter, format, bytes.Slice(offset, (int)format.Size));
+    }
+
+    /// <summary>Returns where a struct of some size begins in a buffer of some length.</summary>
+    [Bounded("The function and the action are literals.")]
+    private static int ReadOffset(ref NativeCall call, long size, int length, string function, string action)
+    {
         long offset = call.Integer(2);
         if (offset < 0)
-            offset += bytes.Length;
-        return offset >= 0 && offset <= bytes.Length - format.Size
-            ? Read(call.Meter, format, bytes.Slice((int)offset, (int)format.Size))
+            offset += length;
+        return offset >= 0 && offset <= length - size
+            ? (int)offset
             : throw StructFormat.Fail(
-                $"unpack_from requires a buffer of at least {offset + format.Size} bytes for unpacking "
-                    + $"{format.Size} bytes at offset {offset} (actual buffer size is {bytes.Length})"
+                $"{function} requires a buffer of at least {offset + size} bytes for {action} "
+                    + $"{size} bytes at offset {offset} (actual buffer size is {length})"
             );
     }
 

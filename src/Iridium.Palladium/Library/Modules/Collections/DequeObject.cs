@@ -56,42 +56,40 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
 
     public override long? Hash(Heap heap, int seed) => throw ProgramErrors.Type("unhashable type: 'collections.deque'");
 
-    public override bool? IsEqual(Heap heap, Value other)
-    {
-        if (other.Ref is not DequeObject deque || deque.Count != Count)
-            return false;
-        for (int index = 0; index < Count; index++)
-        {
-            heap.Meter.Work(1);
-            if (!PlainData.TryEquals(heap, this[index], deque[index], out bool same))
-                return null;
-            if (!same)
-                return false;
-        }
-        return true;
-    }
+    public override bool? IsEqual(Heap heap, Value other) =>
+        other.Ref is not DequeObject deque || deque.Count != Count ? false
+        : CommonLength(heap, deque) is { } common ? common == Count
+        : null;
 
     internal override bool IsOrderedByItems => true;
 
     public override bool TryCompare(Heap heap, Value other, out int order)
     {
         order = 0;
-        if (other.Ref is not DequeObject deque)
+        if (other.Ref is not DequeObject deque || CommonLength(heap, deque) is not { } common)
             return false;
-        for (int index = 0; index < Math.Min(Count, deque.Count); index++)
+        if (common == Math.Min(Count, deque.Count))
+            order = Count.CompareTo(deque.Count);
+        else if (PlainData.TryLess(heap, this[common], deque[common], out bool less))
+            order = less ? -1 : 1;
+        else
+            return false;
+        return true;
+    }
+
+    /// <returns>The number of equal items at the start, or null if comparing them needs user code.</returns>
+    private int? CommonLength(Heap heap, DequeObject other)
+    {
+        int length = Math.Min(Count, other.Count);
+        for (int index = 0; index < length; index++)
         {
             heap.Meter.Work(1);
-            if (!PlainData.TryEquals(heap, this[index], deque[index], out bool same))
-                return false;
-            if (same)
-                continue;
-            if (!PlainData.TryLess(heap, this[index], deque[index], out bool less))
-                return false;
-            order = less ? -1 : 1;
-            return true;
+            if (!PlainData.TryEquals(heap, this[index], other[index], out bool same))
+                return null;
+            if (!same)
+                return index;
         }
-        order = Count.CompareTo(deque.Count);
-        return true;
+        return length;
     }
 
     public void AddParts(Parts parts)

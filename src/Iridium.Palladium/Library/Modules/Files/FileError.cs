@@ -23,36 +23,22 @@ internal enum FileError
 /// <summary>Turns a <see cref="FileError"/> into the exception that CPython raises.</summary>
 internal static class FileErrors
 {
-    extension(FileError error)
-    {
-        public string Text =>
-            error switch
-            {
-                FileError.NotFound => "No such file or directory",
-                FileError.BadDescriptor => "Bad file descriptor",
-                FileError.ReadOnly => "Permission denied",
-                FileError.Busy => "Device or resource busy",
-                FileError.Exists => "File exists",
-                FileError.NotDirectory => "Not a directory",
-                FileError.IsDirectory => "Is a directory",
-                FileError.NoSpace => "No space left on device",
-                FileError.NameTooLong => "File name too long",
-                FileError.NotEmpty => "Directory not empty",
-                FileError.Stale => "Stale file handle",
-                _ => "Invalid argument",
-            };
-
-        private ErrorKind Kind =>
-            error switch
-            {
-                FileError.NotFound => ErrorKind.FileNotFoundError,
-                FileError.ReadOnly => ErrorKind.PermissionError,
-                FileError.Exists => ErrorKind.FileExistsError,
-                FileError.NotDirectory => ErrorKind.NotADirectoryError,
-                FileError.IsDirectory => ErrorKind.IsADirectoryError,
-                _ => ErrorKind.OSError,
-            };
-    }
+    private static (ErrorKind Kind, string Text) Describe(FileError error) =>
+        error switch
+        {
+            FileError.NotFound => (ErrorKind.FileNotFoundError, "No such file or directory"),
+            FileError.BadDescriptor => (ErrorKind.OSError, "Bad file descriptor"),
+            FileError.ReadOnly => (ErrorKind.PermissionError, "Permission denied"),
+            FileError.Busy => (ErrorKind.OSError, "Device or resource busy"),
+            FileError.Exists => (ErrorKind.FileExistsError, "File exists"),
+            FileError.NotDirectory => (ErrorKind.NotADirectoryError, "Not a directory"),
+            FileError.IsDirectory => (ErrorKind.IsADirectoryError, "Is a directory"),
+            FileError.NoSpace => (ErrorKind.OSError, "No space left on device"),
+            FileError.NameTooLong => (ErrorKind.OSError, "File name too long"),
+            FileError.NotEmpty => (ErrorKind.OSError, "Directory not empty"),
+            FileError.Stale => (ErrorKind.OSError, "Stale file handle"),
+            _ => (ErrorKind.OSError, "Invalid argument"),
+        };
 
     /// <summary>Completes a call with None, or with the <c>OSError</c> for an error.</summary>
     /// <param name="path">The exception's <c>filename</c>, if it has one.</param>
@@ -62,10 +48,8 @@ internal static class FileErrors
         if (error == FileError.None)
             return Value.None;
         call.Meter.Take(TupleObject.BytesFor(2));
-        var exception = new ExceptionObject(Classes.Of(error.Kind))
-        {
-            Arguments = new TupleObject((long)error, error.Text),
-        };
+        (ErrorKind kind, string text) = Describe(error);
+        var exception = new ExceptionObject(Classes.Of(kind)) { Arguments = new TupleObject((long)error, text) };
         if (path.IsBound)
             call.Machine.With(exception, "filename", path);
         if (target.IsBound)

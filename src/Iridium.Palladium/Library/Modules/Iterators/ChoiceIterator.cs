@@ -105,9 +105,7 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
         foreach (Value iterable in iterables)
         {
             if (!Iterables.TryGet(ref call, iterable, out ReadOnlySpan<Value> pool))
-                return call.Machine.Outcome == NativeOutcome.Nothing
-                    ? call.Defer("product_of_lists", call.Object<ClassObject>(0), call[1], repeat)
-                    : default;
+                return call.DeferIfNeeded("product_of_lists", call.Object<ClassObject>(0), call[1], repeat);
             items.AddRange(pool);
             sizes.Add(pool.Length);
             hasEmptyPool |= pool.IsEmpty;

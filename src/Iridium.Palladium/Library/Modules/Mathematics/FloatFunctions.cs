@@ -105,7 +105,7 @@ internal static class FloatFunctions
     public static double Atanh(double number) =>
         !(Math.Abs(number) < 1) ? double.NaN
         : Math.Abs(number) < 1e-8 ? number
-        : Exponentials.LogOfRatio(DoubleDouble.Sum(1, number), DoubleDouble.Sum(1, -number)) / 2;
+        : Exponentials.LogExact(DoubleDouble.Sum(1, number) / DoubleDouble.Sum(1, -number)).High / 2;
 
     public static double Ulp(double number)
     {

@@ -108,16 +108,13 @@ internal static class RandomModule
 
     private static BigInteger ChargedInteger(ref NativeCall call, int index)
     {
-        Value value = PlainData.Unwrap(call[index]);
-        if (value.Ref is BigIntegerObject big)
+        if (PlainData.Unwrap(call[index]).Ref is BigIntegerObject big)
         {
             // The result can be as long as its bound.
             call.Work(big.Number.GetBitLength() / 16);
             call.Meter.TakeInteger(big.Number);
         }
-        return value.IsIntegral || value.Ref is BigIntegerObject
-            ? PlainData.Integer(value)
-            : throw ProgramErrors.NotAnInteger(call[index]);
+        return IntegerMembers.Read(call[index]);
     }
 
     [Bounded("It charges for the length of each bound, and for the product of the lengths of the range and the step.")]

@@ -31,12 +31,7 @@ internal sealed class UnicodeData
         string[] runs = parts[2].Split('\n');
         _runs = Array.ConvertAll(runs, run => ReadCode(run.AsSpan(0, run.IndexOf(' '))));
         var known = new Dictionary<string, Properties>();
-        _properties = Array.ConvertAll(runs, run =>
-        {
-            string text = run[(run.IndexOf(' ') + 1)..];
-            Properties found = known.GetOrAdd(text, static row => Properties.Of(row.Split(' ')));
-            return found;
-        });
+        _properties = Array.ConvertAll(runs, run => known.GetOrAdd(run[(run.IndexOf(' ') + 1)..], Properties.Of));
     }
 
     public static UnicodeData Instance => Loaded.Value;
@@ -88,12 +83,11 @@ internal sealed class UnicodeData
     /// <param name="IsMirrored">Whether the character is mirrored in right-to-left text.</param>
     public sealed record Properties(int Combining, string Width, string Direction, bool IsMirrored)
     {
-        public static Properties Of(string[] parts) =>
-            new(
-                int.Parse(parts[0], CultureInfo.InvariantCulture),
-                parts[1],
-                parts[2] == "-" ? "" : parts[2],
-                parts[3] == "1"
-            );
+        public static Properties Of(string row)
+        {
+            string[] parts = row.Split(' ');
+            int combining = int.Parse(parts[0], CultureInfo.InvariantCulture);
+            return new(combining, parts[1], parts[2] == "-" ? "" : parts[2], parts[3] == "1");
+        }
     }
 }

@@ -50,13 +50,10 @@ internal static class ComplexMembers
 
     private static bool TryComplex(Value value, out Complex number)
     {
-        Value plain = PlainData.Unwrap(value);
-        number =
-            plain.Ref is ComplexObject complex ? complex.Number
-            : plain.IsFloat ? plain.Float
-            : plain.Ref is BigIntegerObject big ? PlainData.ToFloat(big.Number)
-            : plain.Bits;
-        return plain.Ref is ComplexObject || PlainData.IsNumber(plain);
+        var complex = PlainData.Unwrap(value).Ref as ComplexObject;
+        bool isReal = FloatMembers.TryFloat(value, out double real);
+        number = complex?.Number ?? real;
+        return isReal || complex is not null;
     }
 
     private static Value New(ref NativeCall call)

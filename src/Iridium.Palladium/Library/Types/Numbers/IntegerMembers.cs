@@ -63,8 +63,8 @@ internal static class IntegerMembers
         table.AddOperator("lshift", Of(IntegerArithmetic.ShiftLeft));
         table.AddOperator("rshift", Of(IntegerArithmetic.ShiftRight));
         table.AddOperator("and", Of(And));
-        table.AddOperator("or", Of(Or));
-        table.AddOperator("xor", Of(Xor));
+        table.AddOperator("or", Of(Bitwise((left, right) => left | right)));
+        table.AddOperator("xor", Of(Bitwise((left, right) => left ^ right)));
         Comparisons.AddTo(table, IsInteger);
         Comparisons.AddHash(table);
         table.AddClassMethod("from_bytes", "cls, bytes, byteorder='big', *, signed=False", FromBytes);
@@ -97,17 +97,12 @@ internal static class IntegerMembers
             mask.Sign >= 0 && mask <= long.MaxValue ? long.CreateTruncating(value) : value;
     }
 
-    private static BigInteger Or(Meter meter, BigInteger left, BigInteger right)
-    {
-        ChargeBitwise(meter, left, right);
-        return left | right;
-    }
-
-    private static BigInteger Xor(Meter meter, BigInteger left, BigInteger right)
-    {
-        ChargeBitwise(meter, left, right);
-        return left ^ right;
-    }
+    private static Operation Bitwise(Func<BigInteger, BigInteger, BigInteger> combine) =>
+        (meter, left, right) =>
+        {
+            ChargeBitwise(meter, left, right);
+            return combine(left, right);
+        };
 
     private static void ChargeBitwise(Meter meter, BigInteger left, BigInteger right) =>
         IntegerArithmetic.Charge(meter, Math.Max(left.GetBitLength(), right.GetBitLength()));
@@ -197,7 +192,7 @@ internal static class IntegerMembers
     private static Value New(ref NativeCall call)
     {
         ClassObject type = call.Object<ClassObject>(0);
-        if (call[1].Ref is string digits && !call.Has(2) && TryParseDigits(digits, out long number))
+        if (call[1].Ref is string digits && !call.Has(2) && IntegerText.TryParseShort(digits, out long number))
             return Payloads.Give(ref call, type, number);
         if (!call.Has(1))
             return call.Has(2) ? call.TypeError("int() missing string argument") : Payloads.Give(ref call, type, 0);
@@ -235,20 +230,6 @@ internal static class IntegerMembers
         return call.TypeError(
             $"int() argument must be a string, a bytes-like object or a real number, not " + $"'{call[1].TypeName}'"
         );
-    }
-
-    private static bool TryParseDigits(string text, out long number)
-    {
-        number = 0;
-        if (text.Length is 0 or > 18)
-            return false;
-        foreach (char digit in text)
-        {
-            if (!char.IsAsciiDigit(digit))
-                return false;
-            number = 10 * number + digit - '0';
-        }
-        return true;
     }
 
     private static Value Round(ref NativeCall call)

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Numerics;
 using System.Text;
 using Iridium.Palladium.Library.Formatting;
@@ -16,11 +15,24 @@ internal static class IntegerText
     public static Value Parse(Meter meter, Value value, int radix)
     {
         string text = value.Ref as string ?? meter.ScratchLatin1(PlainData.Bytes(value));
-        // .NET ignores trailing null characters.
-        bool isShortDecimal = radix == 10 && text.Length < 19 && !text.EndsWith('\0');
-        if (isShortDecimal && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long small))
+        if (radix == 10 && TryParseShort(text, out long small))
             return small;
         return TryParse(meter, text, radix, out BigInteger number) ? Value.Of(number) : default;
+    }
+
+    /// <summary>Reads the usual case, which is free: ASCII digits that are too few to overflow.</summary>
+    public static bool TryParseShort(string text, out long number)
+    {
+        number = 0;
+        if (text.Length is 0 or > 18)
+            return false;
+        foreach (char digit in text)
+        {
+            if (!char.IsAsciiDigit(digit))
+                return false;
+            number = 10 * number + digit - '0';
+        }
+        return true;
     }
 
     [Bounded("It quotes at most 200 characters.")]

@@ -199,7 +199,7 @@ internal static class ListMembers
     {
         ListObject list = Self(ref call);
         (int start, int end) = SliceIndexes.Bounds(call[2], call[3], list.Count, takesNone: false);
-        if (!SequenceItems.TryFind(ref call, list.Items, call[1], start, end, out int found))
+        if (!SequenceItems.TryFind(ref call, list.Items, start, end, out int found))
             return call.Defer("list_index", list, call[1], start, end);
         if (found >= 0)
             return found;
@@ -234,7 +234,7 @@ internal static class ListMembers
     private static Value Remove(ref NativeCall call)
     {
         ListObject list = Self(ref call);
-        if (!SequenceItems.TryFind(ref call, list.Items, call[1], 0, list.Count, out int found))
+        if (!SequenceItems.TryFind(ref call, list.Items, 0, list.Count, out int found))
             return call.Defer("list_remove", list, call[1]);
         if (found < 0)
             return call.ValueError("list.remove(x): x not in list");

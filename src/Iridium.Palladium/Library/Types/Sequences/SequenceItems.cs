@@ -48,34 +48,25 @@ internal static class SequenceItems
         return repeated;
     }
 
-    /// <summary>Finds a value between two indexes, giving -1 if it is absent.</summary>
+    /// <summary>Finds the call's second argument between two indexes, giving -1 if it is absent.</summary>
     /// <returns>False if the comparison needs user code.</returns>
-    public static bool TryFind(
-        ref NativeCall call,
-        ReadOnlySpan<Value> items,
-        Value wanted,
-        int start,
-        int end,
-        out int found
-    )
+    public static bool TryFind(ref NativeCall call, ReadOnlySpan<Value> items, int start, int end, out int found)
     {
-        found = -1;
-        for (int index = start; index < end; index++)
+        for (found = start; found < end; found++)
         {
             call.Work(1);
-            if (!PlainData.TryEquals(call.Heap, items[index], wanted, out bool equal))
+            if (!PlainData.TryEquals(call.Heap, items[found], call[1], out bool equal))
                 return false;
-            if (!equal)
-                continue;
-            found = index;
-            return true;
+            if (equal)
+                return true;
         }
+        found = -1;
         return true;
     }
 
     /// <summary>Implements <c>__contains__</c> for a receiver that has these items.</summary>
     public static Value Contains(ref NativeCall call, ReadOnlySpan<Value> items) =>
-        TryFind(ref call, items, call[1], 0, items.Length, out int found)
+        TryFind(ref call, items, 0, items.Length, out int found)
             ? found >= 0
             : call.Defer("items_contain", call[0], call[1]);
 

@@ -93,7 +93,7 @@ internal static class TupleMembers
     {
         TupleObject tuple = Self(ref call);
         (int start, int end) = SliceIndexes.Bounds(call[2], call[3], tuple.Count, takesNone: false);
-        if (!SequenceItems.TryFind(ref call, tuple.Items, call[1], start, end, out int found))
+        if (!SequenceItems.TryFind(ref call, tuple.Items, start, end, out int found))
             return call.Defer("tuple_index", tuple, call[1], start, end);
         return found >= 0 ? found : call.ValueError("tuple.index(x): x not in tuple");
     }

@@ -28,8 +28,10 @@ internal static class DictViewMembers
         foreach ((string name, Value member) in Values)
             table.Add(name, member);
         table.Add("__contains__", "self, key, /", Contains);
-        foreach (string name in new[] { "or", "and", "sub", "xor" })
-            table.AddOperator(name, (ref call, left, right) => Combine(ref call, name, left, right));
+        table.AddOperator("or", (ref call, left, right) => Combine(ref call, "union", left, right));
+        table.AddOperator("and", (ref call, left, right) => Combine(ref call, "intersection", left, right));
+        table.AddOperator("sub", (ref call, left, right) => Combine(ref call, "difference", left, right));
+        table.AddOperator("xor", (ref call, left, right) => Combine(ref call, "symmetric_difference", left, right));
         foreach (string name in new[] { "__eq__", "__ne__", "__lt__", "__le__", "__gt__", "__ge__" })
             table.Add(name, "self, value, /", (ref call) => Compare(ref call, name));
         table.Add("isdisjoint", "self, other, /", IsDisjoint);
@@ -59,24 +61,17 @@ internal static class DictViewMembers
             : call.Defer("view_contains", view, call[1]);
     }
 
-    private static Value Combine(ref NativeCall call, string name, Value left, Value right)
+    private static Value Combine(ref NativeCall call, string method, Value left, Value right)
     {
         if (!Iterables.IsIterable(call.Machine, left))
             return Iterables.RaiseNotIterable(ref call, left);
-        if (name == "and" && Common(ref call) is { } common)
+        if (method == "intersection" && Common(ref call) is { } common)
             return common;
-        if (name == "and" && Lopsided(ref call) is var (large, small))
+        if (method == "intersection" && Lopsided(ref call) is var (large, small))
             return call.Defer("items_among", large, small);
         // The pairs that are not common need not be hashable.
-        if (name == "and" && Self(ref call).Class == DictViewObject.Pairs)
+        if (method == "intersection" && Self(ref call).Class == DictViewObject.Pairs)
             return call.Defer("items_among", call[0], call[1]);
-        string method = name switch
-        {
-            "or" => "union",
-            "and" => "intersection",
-            "sub" => "difference",
-            _ => "symmetric_difference",
-        };
         return TryMakeSet(ref call, left, out SetObject set) ? CallMember(ref call, method, set, right) : default;
     }
 

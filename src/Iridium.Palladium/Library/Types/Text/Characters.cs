@@ -77,11 +77,11 @@ internal static class Characters
                 or '\u3000';
 
     /// <summary>Unlike .NET's <c>Trim</c>, this also removes the separators <c>\x1c</c> to <c>\x1f</c>.</summary>
-    public static ReadOnlySpan<char> Trim(ReadOnlySpan<char> text)
+    public static ReadOnlySpan<char> Trim(ReadOnlySpan<char> text, bool atStart = true, bool atEnd = true)
     {
-        while (!text.IsEmpty && IsSpace(text[0]))
+        while (atStart && !text.IsEmpty && IsSpace(text[0]))
             text = text[1..];
-        while (!text.IsEmpty && IsSpace(text[^1]))
+        while (atEnd && !text.IsEmpty && IsSpace(text[^1]))
             text = text[..^1];
         return text;
     }

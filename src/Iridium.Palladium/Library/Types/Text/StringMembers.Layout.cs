@@ -30,18 +30,10 @@ internal static partial class StringMembers
         return call.Meter.NewString(text.Length + missing * fill.Length, (text, fill, left), static (room, state) =>
         {
             int start = (int)state.left * state.fill.Length;
-            Fill(room[..start], state.fill);
+            Repetition.Fill(room[..start], state.fill);
             state.text.CopyTo(room[start..]);
-            Fill(room[(start + state.text.Length)..], state.fill);
+            Repetition.Fill(room[(start + state.text.Length)..], state.fill);
         });
-    }
-
-    private static void Fill(Span<char> room, string fill)
-    {
-        if (fill.Length == 1)
-            room.Fill(fill[0]);
-        else
-            Repetition.Fill(room, fill);
     }
 
     private static Value FillWithZeros(ref NativeCall call)
@@ -90,38 +82,34 @@ internal static partial class StringMembers
         string? characters = PlainData.Unwrap(call[1]).Ref as string;
         if (characters is null && !call[1].IsNone)
             return call.TypeError($"{call.Function!.Name} arg must be None or str");
-        int start = 0;
-        int end = text.Length;
+        ReadOnlySpan<char> rest = text;
         if (characters is null)
         {
-            while (atStart && start < end && Characters.IsSpace(text[start]))
-                start++;
-            while (atEnd && end > start && Characters.IsSpace(text[end - 1]))
-                end--;
-            call.Meter.Loop(start + text.Length - end);
+            rest = Characters.Trim(rest, atStart, atEnd);
+            call.Meter.Loop(text.Length - rest.Length);
         }
         else
         {
-            while (atStart && start < end && Size(call.Meter, text, start, characters) is > 0 and var size)
-                start += size;
-            while (atEnd && end > start)
+            while (atStart && !rest.IsEmpty && Size(call.Meter, rest, 0, characters) is > 0 and var size)
+                rest = rest[size..];
+            while (atEnd && !rest.IsEmpty)
             {
-                int last = end - 1 > start && CodePoints.IsPair(text, end - 2) ? end - 2 : end - 1;
-                if (Size(call.Meter, text, last, characters) == 0)
+                int last = rest.Length - (rest.Length > 1 && CodePoints.IsPair(rest, rest.Length - 2) ? 2 : 1);
+                if (Size(call.Meter, rest, last, characters) == 0)
                     break;
-                end = last;
+                rest = rest[..last];
             }
         }
-        return end - start == text.Length ? text : Piece(ref call, text.AsSpan(start, end - start));
+        return rest.Length == text.Length ? text : Piece(ref call, rest);
     }
 
     /// <returns>The character's length in code units, or 0 if it is not to be stripped.</returns>
-    private static int Size(Meter meter, string text, int offset, string characters)
+    private static int Size(Meter meter, ReadOnlySpan<char> text, int offset, string characters)
     {
         int size = CodePoints.IsPair(text, offset) ? 2 : 1;
         // The price does not depend on where in the set the character is found.
         meter.Work(1 + characters.Length / 64);
-        return SubstringSearch.IndexOf(meter, characters, text.AsSpan(offset, size)) >= 0 ? size : 0;
+        return SubstringSearch.IndexOf(meter, characters, text.Slice(offset, size)) >= 0 ? size : 0;
     }
 
     private static Value Translate(ref NativeCall call)
