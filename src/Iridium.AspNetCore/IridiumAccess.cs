@@ -67,14 +67,8 @@ internal sealed class IridiumAccess(IServiceProvider services)
                 RequestBody.Reserve(ticket, isCostly ? 0 : BytesPerRequest);
                 using var deadline = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
                 deadline.CancelAfter(_admission.Options.RequestTimeout);
-                const string Limit = nameof(IridiumApiOptions.MaxBodyBytes);
-                ReadOnlyMemory<byte> body = await RequestBody.ReadAsync(
-                    context,
-                    ticket,
-                    maxBodyBytes,
-                    Limit,
-                    deadline.Token
-                );
+                var limit = new BodyLimit(maxBodyBytes);
+                ReadOnlyMemory<byte> body = await RequestBody.ReadAsync(context, ticket, limit, deadline.Token);
                 context.Request.Body = new MemoryStream(body.ToArray(), writable: false);
                 await serve();
             });

@@ -82,9 +82,6 @@ internal sealed class ApiRequest(
 
     public void RemoveDeadline() => _deadline.CancelAfter(Timeout.InfiniteTimeSpan);
 
-    /// <exception cref="ApiProblem">The budget is exhausted.</exception>
-    public void Reserve(long bytes) => RequestBody.Reserve(Ticket, bytes);
-
     /// <summary>
     /// Releases what parsing the body has taken, before the request waits. What remains is the encoded arguments.
     /// </summary>
@@ -161,22 +158,18 @@ internal sealed class ApiRequest(
             );
     }
 
-    /// <param name="limit">The name of <paramref name="maxBytes"/>.</param>
-    public Task<ReadOnlyMemory<byte>> ReadBytesAsync(int maxBytes, string limit = nameof(Options.MaxBodyBytes)) =>
-        Guest is null
-            ? RequestBody.ReadAsync(Context, Ticket, maxBytes, limit, Cancellation)
-            : ReadFromGuestAsync(maxBytes, limit);
+    /// <param name="limit">Null for <see cref="IridiumApiOptions.MaxBodyBytes"/>.</param>
+    public Task<ReadOnlyMemory<byte>> ReadBytesAsync(BodyLimit? limit = null)
+    {
+        limit ??= new BodyLimit(Options.MaxBodyBytes);
+        return Guest is null ? RequestBody.ReadAsync(Context, Ticket, limit, Cancellation) : ReadFromGuestAsync(limit);
+    }
 
-    /// <param name="limit">The name of <paramref name="maxBytes"/>.</param>
     /// <param name="whenEmpty">What an empty body stands for; null if a body is required.</param>
-    public async Task<T> ReadAsync<T>(
-        int? maxBytes = null,
-        string limit = nameof(Options.MaxBodyBytes),
-        T? whenEmpty = default
-    )
+    public async Task<T> ReadAsync<T>(BodyLimit? limit = null, T? whenEmpty = default)
     {
         // A document rents an array as large as its text, and the pool would keep one of these for each thread.
-        ReadOnlyMemory<byte> body = await JsonBody.ReadTextAsync(this, maxBytes ?? Options.MaxBodyBytes, limit);
+        ReadOnlyMemory<byte> body = await JsonBody.ReadTextAsync(this, limit);
         if (body.IsEmpty && whenEmpty is not null)
             return whenEmpty;
         string problem = "must be a JSON object";
@@ -230,7 +223,7 @@ internal sealed class ApiRequest(
     /// A stranger who has a link or a webhook's URL could hold all of the tenant's places or memory with bodies that
     /// never end. So the oldest ones give way, and one that arrives promptly gets through.
     /// </summary>
-    private async Task<ReadOnlyMemory<byte>> ReadFromGuestAsync(int maxBytes, string limit)
+    private async Task<ReadOnlyMemory<byte>> ReadFromGuestAsync(BodyLimit limit)
     {
         var arriving = Ticket.Account.Arriving;
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
@@ -249,7 +242,7 @@ internal sealed class ApiRequest(
         }
         try
         {
-            return await RequestBody.ReadAsync(Context, Ticket, maxBytes, limit, stop.Token, trustsLength: false);
+            return await RequestBody.ReadAsync(Context, Ticket, limit, stop.Token, trustsLength: false);
         }
         finally
         {

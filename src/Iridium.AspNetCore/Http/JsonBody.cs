@@ -17,13 +17,13 @@ internal static class JsonBody
     private const int CostOfValue = 128;
 
     /// <returns>Null if the body is empty.</returns>
-    public static async Task<JsonDocument?> ReadAsync(ApiRequest request, int maxBytes, string limit) =>
-        await ReadTextAsync(request, maxBytes, limit) is { IsEmpty: false } text ? Parse(text) : null;
+    public static async Task<JsonDocument?> ReadAsync(ApiRequest request, BodyLimit? limit = null) =>
+        await ReadTextAsync(request, limit) is { IsEmpty: false } text ? Parse(text) : null;
 
     /// <summary>Returns the body as UTF-8. It is empty or well-formed, but can repeat a property.</summary>
-    public static async Task<ReadOnlyMemory<byte>> ReadTextAsync(ApiRequest request, int maxBytes, string limit)
+    public static async Task<ReadOnlyMemory<byte>> ReadTextAsync(ApiRequest request, BodyLimit? limit)
     {
-        ReadOnlyMemory<byte> bytes = await request.ReadBytesAsync(maxBytes, limit);
+        ReadOnlyMemory<byte> bytes = await request.ReadBytesAsync(limit);
         if (bytes.Span.StartsWith("\uFEFF"u8))
             bytes = bytes[3..];
         if (bytes.IsEmpty)
@@ -45,7 +45,7 @@ internal static class JsonBody
         {
             throw Invalid(invalid);
         }
-        request.Reserve(CostOfValue * request.BodyValues);
+        RequestBody.Reserve(request.Ticket, CostOfValue * request.BodyValues);
         return bytes;
     }
 
@@ -66,14 +66,9 @@ internal static class JsonBody
     }
 
     /// <summary>Reads the body as the arguments of a call.</summary>
-    /// <param name="limit">The name of <paramref name="maxBytes"/>.</param>
-    public static async Task<JsonArguments> ReadArgumentsAsync(
-        ApiRequest request,
-        int? maxBytes = null,
-        string limit = nameof(IridiumApiOptions.MaxBodyBytes)
-    )
+    public static async Task<JsonArguments> ReadArgumentsAsync(ApiRequest request, BodyLimit? limit = null)
     {
-        using JsonDocument? body = await ReadAsync(request, maxBytes ?? request.Options.MaxBodyBytes, limit);
+        using JsonDocument? body = await ReadAsync(request, limit);
         return new JsonArguments(body?.RootElement ?? default);
     }
 

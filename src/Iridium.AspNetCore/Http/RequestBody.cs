@@ -6,29 +6,31 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Iridium.AspNetCore.Http;
 
+/// <summary>The size that a request's body can have.</summary>
+/// <param name="Name">What an error calls the limit.</param>
+internal sealed record BodyLimit(int MaxBytes, string Name = nameof(IridiumApiOptions.MaxBodyBytes));
+
 /// <summary>Reads the body of an admitted request, and charges its memory to the tenant.</summary>
 internal static class RequestBody
 {
     /// <summary>An estimate of memory: a byte is buffered, decoded to UTF-16 and encoded for the call.</summary>
     private const int CostOfByte = 6;
 
-    /// <param name="limit">The name of <paramref name="maxBytes"/>.</param>
     /// <param name="trustsLength">False for a stranger, who could hold memory by only announcing a body.</param>
     public static async Task<ReadOnlyMemory<byte>> ReadAsync(
         HttpContext context,
         RequestTicket ticket,
-        int maxBytes,
-        string limit,
+        BodyLimit limit,
         CancellationToken cancellationToken,
         bool trustsLength = true
     )
     {
         HttpRequest http = context.Request;
-        if (http.ContentLength > maxBytes)
-            throw TooLarge(maxBytes, limit);
+        if (http.ContentLength > limit.MaxBytes)
+            throw TooLarge(limit);
         // The server's own limit may be lower, and counts the framing of chunks too.
         if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } server)
-            server.MaxRequestBodySize = 2L * maxBytes + 1024;
+            server.MaxRequestBodySize = 2L * limit.MaxBytes + 1024;
         // Bodies that grew side by side would exhaust the budget before any was complete.
         long expected = trustsLength ? http.ContentLength ?? 0 : 0;
         Reserve(ticket, CostOfByte * expected);
@@ -48,8 +50,8 @@ internal static class RequestBody
                 try
                 {
                     cancellationToken.ThrowIfCancellationRequested();
-                    if (body.WrittenCount + read.Buffer.Length > maxBytes)
-                        throw TooLarge(maxBytes, limit);
+                    if (body.WrittenCount + read.Buffer.Length > limit.MaxBytes)
+                        throw TooLarge(limit);
                     if (body.WrittenCount + read.Buffer.Length > expected)
                         Reserve(ticket, CostOfByte * read.Buffer.Length);
                     foreach (ReadOnlyMemory<byte> segment in read.Buffer)
@@ -86,6 +88,9 @@ internal static class RequestBody
             );
     }
 
-    private static ApiProblem TooLarge(int maxBytes, string limit) =>
-        ApiProblem.TooLarge(limit, $"The body is larger than {maxBytes:N0} bytes ({limit}). Send less at once.");
+    private static ApiProblem TooLarge(BodyLimit limit) =>
+        ApiProblem.TooLarge(
+            limit.Name,
+            $"The body is larger than {limit.MaxBytes:N0} bytes ({limit.Name}). Send less at once."
+        );
 }

@@ -47,7 +47,7 @@ internal static class FileRoutes
 
     private static async Task WriteAsync(ApiRequest request)
     {
-        ReadOnlyMemory<byte> content = await request.ReadBytesAsync(request.Options.MaxBodyBytes);
+        ReadOnlyMemory<byte> content = await request.ReadBytesAsync();
         await ProgramOf(request).WriteFileAsync(request.Segment("path"), content, request.Cancellation);
     }
 

@@ -170,7 +170,8 @@ internal static class DeploymentRoutes
         where T : DeployRequest
     {
         string name = ProgramId.Create(request.Client.Tenant, request.Segment("deployment")).Name;
-        T body = await request.ReadAsync<T>(request.Options.MaxDeployBytes, nameof(IridiumApiOptions.MaxDeployBytes));
+        var limit = new BodyLimit(request.Options.MaxDeployBytes, nameof(IridiumApiOptions.MaxDeployBytes));
+        T body = await request.ReadAsync<T>(limit);
         if (body.Arguments?.Contains(null) == true)
             throw ApiProblem.BadRequest("'arguments' must be an array of strings.");
         CheckSourceSize(body, request.Options.MaxSourceBytes);

@@ -47,7 +47,7 @@ internal sealed class CloudEventReader(ApiRequest request)
         string? key = request.Text(IdempotencyKey);
         if (IsBinary)
             return ReadHeaders(key) with { Data = await ReadDataAsync() };
-        using JsonDocument? body = await ReadJsonAsync();
+        using JsonDocument? body = await JsonBody.ReadAsync(request);
         if (body?.RootElement.ValueKind == JsonValueKind.Array)
             throw ApiProblem.BadRequest(
                 "An event must be a JSON object with a type. "
@@ -62,7 +62,7 @@ internal sealed class CloudEventReader(ApiRequest request)
         string? key = request.Text(IdempotencyKey);
         if (key is "")
             throw ApiProblem.BadRequest($"'{IdempotencyKey.Name}' must not be empty.");
-        using JsonDocument? body = await ReadJsonAsync();
+        using JsonDocument? body = await JsonBody.ReadAsync(request);
         if (body?.RootElement is not { ValueKind: JsonValueKind.Array } envelopes)
             throw ApiProblem.BadRequest("A batch must be a JSON array of events.");
         if (envelopes.GetArrayLength() > MaxBatchEvents)
@@ -158,9 +158,6 @@ internal sealed class CloudEventReader(ApiRequest request)
     private bool HasMediaType(string start) =>
         _contentType?.MediaType.StartsWith(start, StringComparison.OrdinalIgnoreCase) == true;
 
-    private Task<JsonDocument?> ReadJsonAsync() =>
-        JsonBody.ReadAsync(request, request.Options.MaxBodyBytes, nameof(IridiumApiOptions.MaxBodyBytes));
-
     private IridiumEvent ReadHeaders(string? defaultId)
     {
         const string NoType = "The header ce-type is missing. With any ce- header, the body is only the event's data.";
@@ -203,7 +200,7 @@ internal sealed class CloudEventReader(ApiRequest request)
         HttpRequest http = request.Context.Request;
         if (http.ContentType is null || http.HasJsonContentType())
             return await ReadJsonDataAsync();
-        ReadOnlyMemory<byte> body = await request.ReadBytesAsync(request.Options.MaxBodyBytes);
+        ReadOnlyMemory<byte> body = await request.ReadBytesAsync();
         bool isText = HasMediaType("text/") || HasMediaType("application/xml") || _contentType?.Suffix == "xml";
         return isText ? Decode(body.Span) : body.ToArray();
     }
@@ -213,7 +210,7 @@ internal sealed class CloudEventReader(ApiRequest request)
         JsonElement? data;
         try
         {
-            using JsonDocument? body = await ReadJsonAsync();
+            using JsonDocument? body = await JsonBody.ReadAsync(request);
             data = body?.RootElement.Clone();
         }
         catch (ApiProblem invalid) when (invalid.Status == StatusCodes.Status400BadRequest)

@@ -23,12 +23,7 @@ internal static class HookRoutes
 
     private static async Task AskAsync(ApiRequest request)
     {
-        int maxBytes = request.Options.MaxBodyBytes;
-        using JsonDocument? document = await JsonBody.ReadAsync(
-            request,
-            maxBytes,
-            nameof(IridiumApiOptions.MaxBodyBytes)
-        );
+        using JsonDocument? document = await JsonBody.ReadAsync(request);
         JsonElement body = document?.RootElement ?? JsonElement.Parse("{}");
         bool isArray = body.ValueKind == JsonValueKind.Array;
         HookRequest[] requests = isArray ? [.. body.EnumerateArray().Select(ToRequest)] : [ToRequest(body)];

@@ -15,8 +15,6 @@ namespace Iridium.AspNetCore.Routes;
 /// <summary>Making, using and revoking links.</summary>
 internal sealed class LinkRoutes(IServiceProvider services)
 {
-    private const string BodyLimit = nameof(IridiumApiOptions.MaxLinkBodyBytes);
-
     /// <summary>A link whose bucket is dropped for newer ones of its tenant only gets a new burst.</summary>
     private readonly FairCache<TokenBucket> _uses = new(maxBytes: 8 << 20, _ => 400);
 
@@ -106,13 +104,14 @@ internal sealed class LinkRoutes(IServiceProvider services)
         return LinkPage.WriteProblemAsync(context.Response, problem);
     }
 
+    private static BodyLimit LimitOf(ApiRequest request) =>
+        new(request.Options.MaxLinkBodyBytes, nameof(IridiumApiOptions.MaxLinkBodyBytes));
+
     /// <summary>Returns a form as an object. A field that occurs several times has an array.</summary>
     private static async Task<JsonArguments> ReadFormAsync(ApiRequest request)
     {
         HttpRequest http = request.Context.Request;
-        http.Body = new MemoryStream(
-            (await request.ReadBytesAsync(request.Options.MaxLinkBodyBytes, BodyLimit)).ToArray()
-        );
+        http.Body = new MemoryStream((await request.ReadBytesAsync(LimitOf(request))).ToArray());
         try
         {
             // The body is in memory, and a file in it must not be copied to the disk.
@@ -192,7 +191,7 @@ internal sealed class LinkRoutes(IServiceProvider services)
         bool isForm = context.Request.HasFormContentType;
         JsonArguments arguments = isForm
             ? await ReadFormAsync(request)
-            : await JsonBody.ReadArgumentsAsync(request, request.Options.MaxLinkBodyBytes, BodyLimit);
+            : await JsonBody.ReadArgumentsAsync(request, LimitOf(request));
         string? retryKey = request.Text(CallRoutes.IdempotencyKey);
         CallId id = await new LinkCalls(Node).SendAsync(link, arguments, isForm, retryKey, request.Cancellation);
         if (LinkPage.IsWantedBy(context.Request))

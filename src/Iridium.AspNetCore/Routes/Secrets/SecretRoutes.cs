@@ -97,7 +97,7 @@ internal sealed class SecretRoutes(IServiceProvider services)
     private const string Secret = "/secrets/{name}";
 
     /// <summary>The body holds one secret, so it does not need the memory that a call's body may take.</summary>
-    private const int MaxBodyBytes = 64 << 10;
+    private static readonly BodyLimit Limit = new(64 << 10, "MaxSecretBodyBytes");
 
     public ApiRoute[] All =>
         [
@@ -127,7 +127,7 @@ internal sealed class SecretRoutes(IServiceProvider services)
 
     private static async Task SetAsync(ApiRequest request)
     {
-        SecretRequest secret = await request.ReadAsync<SecretRequest>(MaxBodyBytes, "MaxSecretBodyBytes");
+        SecretRequest secret = await request.ReadAsync<SecretRequest>(Limit);
         var use = new SecretUse
         {
             Host = secret.Host,

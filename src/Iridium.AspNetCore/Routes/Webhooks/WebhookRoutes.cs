@@ -15,7 +15,7 @@ internal sealed class WebhookRoutes(IServiceProvider services)
     private const string Inbox = Webhook.Inbox;
 
     /// <summary>A webhook's definition holds only settings and keys. Deliveries have a separate limit.</summary>
-    private const int MaxBodyBytes = 64 << 10;
+    private static readonly BodyLimit Limit = new(64 << 10, "MaxWebhookBodyBytes");
 
     private const IridiumRoles Readers = IridiumRoles.Read | IridiumRoles.Deploy;
 
@@ -80,7 +80,7 @@ internal sealed class WebhookRoutes(IServiceProvider services)
 
     private static async Task<WebhookDescription> SetAsync(ApiRequest request)
     {
-        WebhookOptions body = await request.ReadAsync<WebhookOptions>(MaxBodyBytes, "MaxWebhookBodyBytes");
+        WebhookOptions body = await request.ReadAsync<WebhookOptions>(Limit);
         string api = await request.GetPublicUrlAsync();
         return await request.Client.SetWebhookAsync(request.Segment("name"), body, api, request.Cancellation);
     }
@@ -125,7 +125,7 @@ internal sealed class WebhookRoutes(IServiceProvider services)
         WebhookReply? reply;
         try
         {
-            ReadOnlyMemory<byte> body = await request.ReadBytesAsync(request.Options.MaxBodyBytes);
+            ReadOnlyMemory<byte> body = await request.ReadBytesAsync();
             var headers = http.Headers.ToDictionary(one => one.Key.ToLowerInvariant(), one => $"{one.Value}");
             string query = http.QueryString.Value is ['?', .. var rest] ? rest : "";
             string url = await request.GetPublicUrlAsync() + Inbox + webhook.Path;
