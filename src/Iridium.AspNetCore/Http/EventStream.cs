@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using System.Threading.Channels;
 using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Responses;
 using Microsoft.AspNetCore.Http.Features;
@@ -84,17 +83,6 @@ internal static class EventStream
             stopping.IsCancellationRequested
                 ? ApiProblem.Unavailable("The node is shutting down.")
                 : ApiProblem.From(failure);
-    }
-
-    /// <summary>Returns the events that an operation writes to a channel, and then the one that it returns.</summary>
-    public static async IAsyncEnumerable<T> RelayAsync<T>(Channel<T> events, Func<Task<T>> operation)
-    {
-        Task<T> running = operation();
-        _ = running.ContinueWith(_ => events.Writer.Complete(), TaskScheduler.Default);
-        // The operation ends by itself when it is cancelled, and must not outlive the request.
-        await foreach (T next in events.Reader.ReadAllAsync(CancellationToken.None))
-            yield return next;
-        yield return await running;
     }
 
     private static async Task<bool> WaitAsync(ApiRequest request, Task<bool> next)

@@ -89,29 +89,23 @@ internal sealed class StoreRoutes(IServiceProvider services)
     {
         if (request.Context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
             limit.MaxRequestBodySize = null;
-        return RespondAsync(request, (progress, cancellation) => ImportAsync(request, progress, cancellation));
-    }
-
-    private async Task<ImportSummary> ImportAsync(
-        ApiRequest request,
-        IProgress<OperationProgress>? progress,
-        CancellationToken cancellationToken
-    )
-    {
         Stream body = request.Context.Request.Body;
-        try
+        return RespondAsync(request, async (progress, cancellationToken) =>
         {
-            var tenants = services.GetRequiredService<IIridiumTenants>();
-            return request.Caller.IsBound
-                ? await request.Client.ImportAsync(body, progress, cancellationToken)
-                : await tenants.ImportAsync(request.Client.Tenant, body, progress, cancellationToken);
-        }
-        catch (IridiumException)
-        {
-            // Most clients read no response before they have sent the whole request.
-            await body.CopyToAsync(Stream.Null, cancellationToken);
-            throw;
-        }
+            try
+            {
+                var tenants = services.GetRequiredService<IIridiumTenants>();
+                return request.Caller.IsBound
+                    ? await request.Client.ImportAsync(body, progress, cancellationToken)
+                    : await tenants.ImportAsync(request.Client.Tenant, body, progress, cancellationToken);
+            }
+            catch (IridiumException)
+            {
+                // Most clients read no response before they have sent the whole request.
+                await body.CopyToAsync(Stream.Null, cancellationToken);
+                throw;
+            }
+        });
     }
 
     private static async Task<ResumeResult> ResumeAsync(ApiRequest request)

@@ -1,4 +1,3 @@
-using System.Threading.Channels;
 using Iridium.AspNetCore.Http;
 
 namespace Iridium.Dashboard.Web;
@@ -11,28 +10,13 @@ internal static class ProgressWriter
     {
         if (!visit.Context.Request.Headers.ContainsKey("Iridium-Progress"))
             return await action(null);
-        var latest = Channel.CreateBounded<OperationProgress>(
-            new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest }
-        );
-        Task<T> result = RunToEndAsync();
+        var (result, steps) = Reporter.Start(action);
         await Task.WhenAll(result, WriteAsync());
         return await result;
 
-        async Task<T> RunToEndAsync()
-        {
-            try
-            {
-                return await action(new Reporter<OperationProgress>(step => latest.Writer.TryWrite(step)));
-            }
-            finally
-            {
-                latest.Writer.Complete();
-            }
-        }
-
         async Task WriteAsync()
         {
-            await foreach (OperationProgress step in latest.Reader.ReadAllAsync(visit.Cancellation))
+            await foreach (OperationProgress step in steps)
                 await visit.Context.Response.WriteAsync($"<!--{step.Completed}/{step.Total}-->", visit.Cancellation);
         }
     }

@@ -212,8 +212,8 @@ internal static class DeploymentRoutes
     {
         (_, ProgramSource source, DeployOptions options) = await ReadAsync<DeployRequest>(request);
         DeploymentHandle deployment = RolloutRoutes.HandleOf(request);
-        await RolloutRoutes.RespondAsync(request, async (progress, cancellation) =>
-            PlanResult.Of(await deployment.PlanAsync(source, options with { Progress = progress }, cancellation))
+        await RolloutRoutes.RespondWithPlanAsync(request, options, (reporting, cancellation) =>
+            deployment.PlanAsync(source, reporting, cancellation)
         );
     }
 

@@ -1,4 +1,3 @@
-using System.Threading.Channels;
 using Iridium.Actors.Features.Deployments;
 using Iridium.AspNetCore.Http;
 using Iridium.Client.Http;
@@ -7,10 +6,7 @@ using static Iridium.AspNetCore.Http.ApiRoute;
 namespace Iridium.AspNetCore.Routes;
 
 /// <param name="Text">The plan as <c>iridium deploy</c> prints it.</param>
-internal sealed record PlanResult(DeploymentPlan Plan, string Text)
-{
-    public static PlanResult Of(DeploymentPlan plan) => new(plan, plan.ToText());
-}
+internal sealed record PlanResult(DeploymentPlan Plan, string Text);
 
 /// <summary>An event of a long operation. The last one has the result.</summary>
 internal sealed record ProgressEvent<T>(long Completed, long Total, T? Result);
@@ -73,33 +69,38 @@ internal static class RolloutRoutes
     )
     {
         if (AcceptsEvents(request))
-            await EventStream.WriteAsync(request, "progress", cancellation => ReportAsync(operation, cancellation));
+            await EventStream.WriteAsync(request, "progress", cancellation =>
+                ReportAsync(progress => operation(progress, cancellation))
+            );
         else
             await request.WriteAsync(
                 await operation(new Reporter<OperationProgress>(_ => request.RenewDeadline()), request.Cancellation)
             );
     }
 
-    private static IAsyncEnumerable<ProgressEvent<T>> ReportAsync<T>(
-        Func<IProgress<OperationProgress>, CancellationToken, Task<T>> operation,
-        CancellationToken cancellationToken
+    /// <summary>Responds with a plan, which is made with the options and the progress of this request.</summary>
+    public static Task RespondWithPlanAsync(
+        ApiRequest request,
+        DeployOptions options,
+        Func<DeployOptions, CancellationToken, Task<DeploymentPlan>> makePlan
+    ) => RespondAsync(request, async (progress, cancellation) =>
+        {
+            DeploymentPlan plan = await makePlan(options with { Progress = progress }, cancellation);
+            return new PlanResult(plan, plan.ToText());
+        });
+
+    private static async IAsyncEnumerable<ProgressEvent<T>> ReportAsync<T>(
+        Func<IProgress<OperationProgress>, Task<T>> operation
     )
     {
-        // A slow client gets only the latest progress.
-        var latest = Channel.CreateBounded<ProgressEvent<T>>(
-            new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest }
-        );
+        var (result, steps) = Reporter.Start(operation);
         var last = new ProgressEvent<T>(0, 0, default);
-        var progress = new Reporter<OperationProgress>(step =>
+        await foreach (OperationProgress step in steps)
         {
             last = new(step.Completed, step.Total, default);
-            latest.Writer.TryWrite(last);
-        });
-        return EventStream.RelayAsync(latest, async () =>
-        {
-            T result = await operation(progress, cancellationToken);
-            return last with { Result = result };
-        });
+            yield return last;
+        }
+        yield return new(last.Completed, last.Total, await result);
     }
 
     private static IAsyncEnumerable<Deployment> ListVersionsAsync(ApiRequest request)
@@ -111,8 +112,8 @@ internal static class RolloutRoutes
     private static async Task PlanRollbackAsync(ApiRequest request)
     {
         DeployOptions options = OptionsOf(request, await request.ReadAsync<RolloutRequest>());
-        await RespondAsync(request, async (progress, cancellation) =>
-            PlanResult.Of(await HandleOf(request).PlanRollbackAsync(options with { Progress = progress }, cancellation))
+        await RespondWithPlanAsync(request, options, (reporting, cancellation) =>
+            HandleOf(request).PlanRollbackAsync(reporting, cancellation)
         );
     }
 

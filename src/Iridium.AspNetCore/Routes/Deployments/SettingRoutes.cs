@@ -24,16 +24,7 @@ internal static class SettingRoutes
                         + "their values, and null resets one to its default."
                 )
                 .AsCostly()
-                .Returns<Dictionary<string, JsonElement>, Deployment>(
-                    (request, values) =>
-                        SetAsync(
-                            request,
-                            new RolloutRequest
-                            {
-                                Settings = values.ToDictionary(one => one.Key, one => (object?)one.Value),
-                            }
-                        )
-                ),
+                .Returns<Dictionary<string, JsonElement>, Deployment>(SetAsync),
             Post("deploySettings", Settings, IridiumRoles.Deploy)
                 .WithSummary("Changes settings as PUT does, with the options of a deploy, such as a note.")
                 .AsCostly()
@@ -45,6 +36,12 @@ internal static class SettingRoutes
                 .Writes<PlanResult>(PlanAsync),
         ];
 
+    private static Task<Deployment> SetAsync(ApiRequest request, Dictionary<string, JsonElement> values) =>
+        SetAsync(
+            request,
+            new RolloutRequest { Settings = values.ToDictionary(one => one.Key, one => (object?)one.Value) }
+        );
+
     private static Task<Deployment> SetAsync(ApiRequest request, RolloutRequest body) =>
         RolloutRoutes
             .HandleOf(request)
@@ -55,17 +52,8 @@ internal static class SettingRoutes
         RolloutRequest body = await request.ReadAsync<RolloutRequest>();
         DeployOptions options = RolloutRoutes.OptionsOf(request, body);
         DeploymentHandle deployment = RolloutRoutes.HandleOf(request);
-        await RolloutRoutes.RespondAsync(request, async (progress, cancellation) =>
-            PlanResult.Of(
-                await deployment.PlanSettingsAsync(
-                    body.Settings ?? [],
-                    options with
-                    {
-                        Progress = progress,
-                    },
-                    cancellation
-                )
-            )
+        await RolloutRoutes.RespondWithPlanAsync(request, options, (reporting, cancellation) =>
+            deployment.PlanSettingsAsync(body.Settings ?? [], reporting, cancellation)
         );
     }
 }
