@@ -18,6 +18,16 @@ internal sealed class IridiumAccess(IServiceProvider services)
     private readonly AccessGate _gate = new(services, new Admission(services).ThrottleAsync);
     private readonly Admission _admission = new(services);
 
+    /// <param name="method">The public method that the application has called.</param>
+    /// <exception cref="InvalidOperationException"><c>AddIridium()</c> was not called.</exception>
+    public static void RequireServices(IServiceProvider services, string method)
+    {
+        if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(IridiumClient)) == false)
+            throw new InvalidOperationException(
+                $"{method}() needs Iridium's services. Call builder.Services.AddIridium() first."
+            );
+    }
+
     /// <summary>Identifies the caller, and checks its role and tenant.</summary>
     /// <param name="context">The request.</param>
     /// <param name="roles">The roles, of which the caller needs one.</param>

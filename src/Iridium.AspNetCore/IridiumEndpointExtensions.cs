@@ -34,10 +34,7 @@ public static partial class IridiumWebExtensions
         ArgumentNullException.ThrowIfNull(endpoints);
         ArgumentNullException.ThrowIfNull(prefix);
         IServiceProvider services = endpoints.ServiceProvider;
-        if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(IridiumClient)) == false)
-            throw new InvalidOperationException(
-                "MapIridiumApi() needs Iridium's services. Call builder.Services.AddIridium() first."
-            );
+        IridiumAccess.RequireServices(services, nameof(MapIridiumApi));
         ServerPorts.CloseToPrograms(services);
         ServerPorts.PublishAddress(services, prefix);
 

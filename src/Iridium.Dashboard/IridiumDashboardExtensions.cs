@@ -132,10 +132,7 @@ public static class IridiumDashboardExtensions
         ArgumentNullException.ThrowIfNull(endpoints);
         ArgumentNullException.ThrowIfNull(prefix);
         IServiceProvider services = endpoints.ServiceProvider;
-        if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(IridiumClient)) == false)
-            throw new InvalidOperationException(
-                "MapIridiumDashboard() needs Iridium's services. Call builder.Services.AddIridium() first."
-            );
+        IridiumAccess.RequireServices(services, nameof(MapIridiumDashboard));
         ServerPorts.CloseToPrograms(services);
 
         options ??= new IridiumDashboardOptions();

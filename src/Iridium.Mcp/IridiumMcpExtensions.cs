@@ -37,7 +37,7 @@ public static class IridiumMcpExtensions
         ArgumentNullException.ThrowIfNull(endpoints);
         ArgumentNullException.ThrowIfNull(pattern);
         IServiceProvider services = endpoints.ServiceProvider;
-        RequireIridium(services, nameof(MapIridiumMcp));
+        IridiumAccess.RequireServices(services, nameof(MapIridiumMcp));
         ServerPorts.CloseToPrograms(services);
         // The SDK is loaded by the first request, so that the host starts as fast as without it.
         var endpoint = new Lazy<HttpEndpoint>(() => new HttpEndpoint(services));
@@ -63,20 +63,12 @@ public static class IridiumMcpExtensions
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(user);
         Names.ValidateTenant(tenant, nameof(tenant));
-        RequireIridium(services, nameof(GetIridiumTools));
+        IridiumAccess.RequireServices(services, nameof(GetIridiumTools));
         return AssistantTool.CreateAll(aborted =>
             InProcessApi.Connect(services, user, aborted) with
             {
                 Tenant = tenant,
             }
         );
-    }
-
-    private static void RequireIridium(IServiceProvider services, string method)
-    {
-        if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(IridiumClient)) == false)
-            throw new InvalidOperationException(
-                $"{method}() needs Iridium's services. Call builder.Services.AddIridium() first."
-            );
     }
 }

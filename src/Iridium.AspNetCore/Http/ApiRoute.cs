@@ -131,14 +131,9 @@ internal sealed record ApiRoute(string Name, string Method, string Pattern, Irid
 /// <summary>The sender of a request without a token. A route derives from it to pass on what it has found.</summary>
 /// <param name="Tenant">The tenant that the URL belongs to, which is charged.</param>
 /// <param name="Name">What the audit log calls the sender.</param>
-internal record Guest(string Tenant, string Name)
-{
-    /// <summary>Whether the audit log has the requests that are not refused too.</summary>
-    public virtual bool IsAudited => false;
-
-    /// <summary>What the audit log says in place of the URL's secret; null if it has nothing to add.</summary>
-    public virtual string? Detail => null;
-}
+/// <param name="IsAudited">Whether the audit log has the requests that are not refused too.</param>
+/// <param name="Detail">What the audit log says in place of the URL's secret; null if it has nothing to add.</param>
+internal record Guest(string Tenant, string Name, bool IsAudited = false, string? Detail = null);
 
 /// <param name="Type">Its type in JSON Schema.</param>
 internal sealed record ApiParameter(string Name, string Type, string Description, bool IsHeader = false);

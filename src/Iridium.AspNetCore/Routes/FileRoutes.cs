@@ -36,13 +36,8 @@ internal static class FileRoutes
     {
         byte[] content = await ProgramOf(request).ReadFileAsync(request.Segment("path"), request.Cancellation)
             ?? throw NoFile(request);
-        request.RenewDeadline();
-        HttpResponse response = request.Context.Response;
         // A program chooses the content, so a browser must never interpret it.
-        response.ContentType = BinaryType;
-        response.Headers.XContentTypeOptions = "nosniff";
-        response.ContentLength = content.Length;
-        await response.Body.WriteAsync(content, request.Cancellation);
+        await request.WriteBodyAsync(content, BinaryType);
     }
 
     private static async Task WriteAsync(ApiRequest request)

@@ -19,17 +19,13 @@ internal static class TimelinePages
         HistoryHandle history = await program.OpenHistoryAsync(request.Cancellation);
         var rest = WithCursors(history.GetTimeline(request.Cancellation))
             .SkipWhile(one => one.Position > position || (one.Position == position && one.Count <= seen));
-        var page = await Page.TakeAsync(
-            request,
-            rest.Select(one => new Placed(one.Entry, one.Position, one.Count)).ToAsyncEnumerable(),
-            one => FormattableString.Invariant($"{one.Position}-{one.Count}")
+        Page<Placed> page = await Page.TakeAsync(request, rest.ToAsyncEnumerable(), one =>
+            FormattableString.Invariant($"{one.Position}-{one.Count}")
         );
         return new Page<TimelineEntry>([.. page.Items.Select(one => one.Entry)], page.Next);
     }
 
-    private static IEnumerable<(TimelineEntry Entry, long Position, int Count)> WithCursors(
-        IEnumerable<TimelineEntry> timeline
-    )
+    private static IEnumerable<Placed> WithCursors(IEnumerable<TimelineEntry> timeline)
     {
         long position = -1;
         int count = 0;
@@ -38,7 +34,7 @@ internal static class TimelinePages
             long next = entry.End ?? entry.Start;
             count = next == position ? count + 1 : 1;
             position = next;
-            yield return (entry, position, count);
+            yield return new Placed(entry, position, count);
         }
     }
 

@@ -207,6 +207,13 @@ internal static class Parts
             {attributes}></label>
             """;
 
+    /// <summary>Keeps a page's tenant when a form replaces its query.</summary>
+    public static Html TenantField(Visit visit) =>
+        When(
+            visit.Caller.Tenant != ProgramId.DefaultTenant,
+            $"""<input type="hidden" name="tenant" value="{visit.Caller.Tenant}">"""
+        );
+
     public static Html NoteField(string placeholder) =>
         TextField(T("Note"), "note", placeholder, $"maxlength=\"{DeployOptions.MaxNoteLength}\"");
 

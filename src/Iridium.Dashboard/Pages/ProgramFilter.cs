@@ -47,9 +47,7 @@ internal sealed class ProgramFilter(Visit visit)
         Html fields = Each(Parameters(shown), one =>
             $"""<input type="hidden" name="{one.Name}" value="{one.Value}">"""
         );
-        // A tenant's pages keep it when a form replaces their query.
-        Html tenant = $"""<input type="hidden" name="tenant" value="{visit.Caller.Tenant}">""";
-        return visit.Caller.Tenant == ProgramId.DefaultTenant ? fields : $"{tenant}{fields}";
+        return $"{Parts.TenantField(visit)}{fields}";
     }
 
     /// <summary>Describes each filter that is set, except the deployment.</summary>

@@ -55,19 +55,8 @@ internal static class EventRoutes
                 .WithSummary(
                     "Lists the logged events with their data, by default the oldest first. Waiting ones have a reason."
                 )
-                .WithParameters(
-                    Subject,
-                    Type,
-                    Id,
-                    Since,
-                    Waiting,
-                    Deployment,
-                    Program,
-                    NewestFirst,
-                    Page.After,
-                    Page.Limit
-                )
-                .Returns(ListAsync),
+                .WithParameters(Subject, Type, Id, Since, Waiting, Deployment, Program, NewestFirst)
+                .ReturnsPage(ListAsync, logged => $"{logged.Number}"),
             Get("listEventTypes", "/event-types", IridiumRoles.Read | IridiumRoles.Deploy)
                 .WithSummary("Lists the events that the application has declared, each with a first script.")
                 .ReturnsPageOfAll(
@@ -120,7 +109,7 @@ internal static class EventRoutes
         return results;
     }
 
-    private static Task<Page<LoggedEvent>> ListAsync(ApiRequest request)
+    private static IAsyncEnumerable<LoggedEvent> ListAsync(ApiRequest request)
     {
         EventQuery query = QueryOf(request) with
         {
@@ -131,9 +120,7 @@ internal static class EventRoutes
             NewestFirst = request.Flag(NewestFirst),
             After = request.Number(Page.After, 0, long.MaxValue) ?? 0,
         };
-        return Page.TakeAsync(request, request.Client.ListEventsAsync(query, request.Cancellation), logged =>
-            $"{logged.Number}"
-        );
+        return request.Client.ListEventsAsync(query, request.Cancellation);
     }
 
     private static async Task<Discarded> DiscardAsync(ApiRequest request) =>

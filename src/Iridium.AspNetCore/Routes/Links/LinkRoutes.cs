@@ -177,8 +177,7 @@ internal sealed class LinkRoutes(IServiceProvider services)
     private async Task<LinkContent> RequireAliveAsync(ApiRequest request)
     {
         var holder = (Holder)request.Guest!;
-        LinkContent link = holder.Link;
-        return await holder.Links.BindAsync(link, request.Cancellation) ?? throw Gone;
+        return await holder.Links.BindAsync(holder.Link, request.Cancellation) ?? throw Gone;
     }
 
     private async Task OpenAsync(ApiRequest request) =>
@@ -200,10 +199,6 @@ internal sealed class LinkRoutes(IServiceProvider services)
             await request.WriteAsync(new AcceptedCall(id.ToString()));
     }
 
-    private sealed record Holder(LinkContent Link, LinkIssuer Links) : Guest(Link.Tenant, "link")
-    {
-        public override bool IsAudited => true;
-
-        public override string Detail => Link.Describe();
-    }
+    private sealed record Holder(LinkContent Link, LinkIssuer Links)
+        : Guest(Link.Tenant, "link", IsAudited: true, Link.Describe());
 }

@@ -102,18 +102,12 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
         return RunView.HeadlineOf(logged.Type, EventNames.IsSystem(logged.Type) ? TitleOf(subject) : subject);
     }
 
-    private Html Tenant =>
-        When(
-            visit.Caller.Tenant != ProgramId.DefaultTenant,
-            $"""<input type="hidden" name="tenant" value="{visit.Caller.Tenant}">"""
-        );
-
     private Html Search(string? subject) =>
         $"""
             <form class="joined search" action="activity" role="search">
               <input type="search" name="subject" value="{subject}"
               placeholder="{T("What happened to…")}" aria-label="{T("What an event is about, or its id")}"
-                autocomplete="off" required>{Tenant}<button>{T("Find")}</button></form>
+                autocomplete="off" required>{TenantField(visit)}<button>{T("Find")}</button></form>
             """;
 
     private async Task<Html> FiltersAsync(RunStatus? chosen)
@@ -138,7 +132,7 @@ internal sealed class ActivityPage(Visit visit, List<Deployment> automations, IR
             <div class="row totals"><form action="activity" data-filter>
               <select name="automation" aria-label="{T("Automation")}">
               <option value="">{T("All automations")}</option>{options}</select>
-              <input type="hidden" name="status" value="{chosen}">{Tenant}</form>
+              <input type="hidden" name="status" value="{chosen}">{TenantField(visit)}</form>
               <div class="chips">{ScopeChip(visit)}{chips}</div><div class="row end grow">{actions}</div></div>
             """;
 
