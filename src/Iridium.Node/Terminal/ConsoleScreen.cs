@@ -19,31 +19,26 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
     /// </summary>
     public const int WaitingLines = 10_000;
 
-    private readonly Channel<ShellInput> _inputs = Channel.CreateUnbounded<ShellInput>(
-        new UnboundedChannelOptions { SingleReader = true }
-    );
-
+    private readonly Channel<Action> _inputs = Channel.CreateUnbounded<Action>(new() { SingleReader = true });
     private readonly TaskCompletionSource<int> _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly LineEditor _editor;
+    private readonly ShellState _state;
     private readonly TextWriter _out;
     private readonly PosixSignalRegistration[] _signals = [];
-    private readonly bool _color;
     private int _waiting;
     private int _dropped;
 
     public ConsoleScreen(Func<string, CompletionWords> complete, bool color)
     {
-        _editor = new LineEditor(complete);
-        _color = color;
-        var stream = new StreamWriter(Console.OpenStandardOutput(), new UTF8Encoding(false), 16 * 1024);
-        _out = stream;
+        _out = new StreamWriter(Console.OpenStandardOutput(), new UTF8Encoding(false), 16 * 1024);
         Console.TreatControlCAsInput = true;
+        (int columns, int rows) = Size();
+        _state = new ShellState(columns, rows, color, complete);
         if (OperatingSystem.IsWindows())
             return;
         _signals =
         [
-            PosixSignalRegistration.Create(PosixSignal.SIGWINCH, _ => PostSize()),
-            PosixSignalRegistration.Create(PosixSignal.SIGCONT, _ => PostSize()),
+            PosixSignalRegistration.Create(PosixSignal.SIGWINCH, _ => Post(Resize)),
+            PosixSignalRegistration.Create(PosixSignal.SIGCONT, _ => Post(Resize)),
         ];
     }
 
@@ -56,16 +51,16 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
     {
         if (Interlocked.Add(ref _waiting, lines.Length) <= WaitingLines)
         {
-            Post(new ShellInput.Written(lines));
+            Post(() => Show(lines));
             return;
         }
         Interlocked.Add(ref _waiting, -lines.Length);
         Interlocked.Add(ref _dropped, lines.Length);
     }
 
-    public void Prompt(string text) => Post(new ShellInput.Prompted(text));
+    public void Prompt(string text) => Post(() => _state.Prompt(text));
 
-    public void Close(int exitCode) => Post(new ShellInput.Closed(exitCode));
+    public void Close(int exitCode) => Post(() => _state.Close(exitCode));
 
     /// <summary>Starts the key reader and the render loop.</summary>
     /// <param name="perform">Receives the user's input, on one thread.</param>
@@ -84,12 +79,20 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
     }
 
     // Input after the end of the session is ignored.
-    private void Post(ShellInput input) => _inputs.Writer.TryWrite(input);
+    private void Post(Action input) => _inputs.Writer.TryWrite(input);
 
-    private void PostSize()
+    private void Show(ImmutableArray<ScreenLine> lines)
     {
+        Interlocked.Add(ref _waiting, -lines.Length);
+        _state.View.Write(lines);
+    }
+
+    private void Resize()
+    {
+        // Another process may have changed the terminal's mode while this one was suspended.
+        _state.View.Output.Append(KeyReader.EnableBracketedPaste);
         (int columns, int rows) = Size();
-        Post(new ShellInput.Resized(columns, rows));
+        _state.View.Resize(columns, rows);
     }
 
     // A terminal that does not know its size (a serial line, some containers) reports 0.
@@ -106,38 +109,34 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
             while (true)
             {
                 foreach (Keystroke stroke in keys.Read(Console.ReadKey(intercept: true)))
-                    Post(new ShellInput.KeyPressed(stroke));
+                    Post(() => _state.Press(stroke));
             }
         }
         catch (Exception gone) when (gone is InvalidOperationException or IOException)
         {
             // The terminal was closed: discard the partial line and end the input.
-            Post(new ShellInput.KeyPressed(new Keystroke(Key.DeleteToEnd)));
-            Post(new ShellInput.KeyPressed(new Keystroke(Key.DeleteToStart)));
-            Post(new ShellInput.KeyPressed(new Keystroke(Key.EndOfInput)));
+            Post(() => _state.Press(new Keystroke(Key.DeleteToEnd)));
+            Post(() => _state.Press(new Keystroke(Key.DeleteToStart)));
+            Post(() => _state.Press(new Keystroke(Key.EndOfInput)));
         }
     }
 
     private async Task Run(Action<ScreenEvent> perform)
     {
-        (int columns, int rows) = Size();
-        ShellState state = ShellState.Start(columns, rows, _color);
-        var output = new StringBuilder();
-        List<ScreenEvent> effects = [];
-        output.Append(KeyReader.EnableBracketedPaste);
+        StringBuilder output = _state.View.Output.Append(KeyReader.EnableBracketedPaste);
         try
         {
             while (await _inputs.Reader.WaitToReadAsync())
             {
-                while (_inputs.Reader.TryRead(out ShellInput? input))
-                    state = Take(state, input, output, effects);
-                state = state.Settled(output);
+                while (_inputs.Reader.TryRead(out Action? input))
+                    Take(input);
+                _state.View.Settle();
                 _out.Write(output);
                 _out.Flush();
                 output.Clear();
-                foreach (ScreenEvent effect in effects)
+                foreach (ScreenEvent effect in _state.Effects)
                     Perform(effect, perform);
-                effects.Clear();
+                _state.Effects.Clear();
             }
         }
         catch (IOException)
@@ -147,22 +146,13 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
         }
     }
 
-    private ShellState Take(ShellState state, ShellInput input, StringBuilder output, List<ScreenEvent> effects)
+    private void Take(Action input)
     {
-        if (input is ShellInput.Written written)
-            Interlocked.Add(ref _waiting, -written.Lines.Length);
-        // Another process may have changed the terminal's mode while this one was suspended.
-        if (input is ShellInput.Resized)
-            output.Append(KeyReader.EnableBracketedPaste);
-        ShellState next = state.After(input, _editor, output, effects);
-        int dropped = Interlocked.Exchange(ref _dropped, 0);
-        if (dropped == 0)
-            return next;
-        ScreenLine note = ScreenLine.Of(
-            $"[{dropped} lines were dropped because the terminal is too slow]",
-            TextStyle.Quiet
-        );
-        return next.After(new ShellInput.Written([note]), _editor, output, effects);
+        input();
+        if (Interlocked.Exchange(ref _dropped, 0) is not (> 0 and int dropped))
+            return;
+        string note = $"[{dropped} lines were dropped because the terminal is too slow]";
+        _state.View.Write([ScreenLine.Of(note, TextStyle.Quiet)]);
     }
 
     private void Perform(ScreenEvent effect, Action<ScreenEvent> perform)

@@ -5,105 +5,104 @@ using Iridium.Node.Text;
 
 namespace Iridium.Node.Terminal;
 
-/// <summary>
-/// The prompt and the line being edited, at the bottom of the terminal. Each method returns the next view, and appends
-/// the characters that update the screen.
-/// </summary>
-/// <param name="Prompt">
-/// The prompt; <see langword="null"/> while no line is requested, in which case nothing is drawn.
-/// </param>
-/// <param name="Cursor">The cursor's index in <paramref name="Text"/>.</param>
-/// <param name="CursorRow">The cursor's row, counted from the first row of the prompt.</param>
-public sealed record TerminalView(
-    int Columns,
-    int Rows,
-    bool Color,
-    string? Prompt = null,
-    string Text = "",
-    int Cursor = 0,
-    int CursorRow = 0
-)
+/// <summary>The prompt and the line being edited, at the bottom of the terminal.</summary>
+public sealed class TerminalView(LineEditor line, int columns, int rows, bool color)
 {
     // The smallest size for which the layout arithmetic holds.
     private const int MinColumns = 2;
     private const int MinRows = 2;
 
+    /// <summary>The line as the screen has it.</summary>
+    private (string Text, int Cursor) _drawn;
+
+    /// <summary>The cursor's row, counted from the first row of the prompt.</summary>
+    private int _cursorRow;
+
+    /// <summary>Null while no line is requested, in which case nothing is drawn.</summary>
+    public string? Prompt { get; private set; }
+
+    /// <summary>Each method appends the characters that update the screen.</summary>
+    public StringBuilder Output { get; } = new();
+
     /// <summary>Writes lines above the prompt.</summary>
-    public TerminalView Write(ImmutableArray<ScreenLine> lines, StringBuilder output)
+    public void Write(ImmutableArray<ScreenLine> lines)
     {
-        Erase(output);
-        foreach (ScreenLine line in lines)
-        {
-            foreach (TextSpan span in line.Spans)
-                output.Append(Styled(span));
-            output.Append("\r\n");
-        }
-        return Draw(output);
+        Erase();
+        foreach (ScreenLine written in lines)
+            Output.AppendJoin("", written.Spans.Select(Styled)).Append("\r\n");
+        Draw();
     }
 
-    public TerminalView Show(string? prompt, string text, int cursor, StringBuilder output)
+    public void Show(string? prompt)
     {
-        Erase(output);
-        TerminalView view = this with { Prompt = prompt, Text = text, Cursor = cursor };
-        return view.Draw(output);
+        Erase();
+        Prompt = prompt;
+        Draw();
+    }
+
+    /// <summary>
+    /// Redraws the edited line. It is called once per burst of inputs, so that a large paste is drawn once.
+    /// </summary>
+    public void Settle()
+    {
+        if (_drawn != (line.Text, line.Cursor))
+            Show(Prompt);
     }
 
     /// <summary>Leaves the prompt and the line on the screen, and moves below them.</summary>
-    public TerminalView Finish(string mark, StringBuilder output)
+    public void Finish(string mark = "")
     {
-        if (Prompt is null)
-            return this;
-        Show(Prompt, Text, Text.Length, output);
-        output.Append(mark).Append("\r\n");
-        return new TerminalView(Columns, Rows, Color);
+        line.Edit(new Keystroke(Key.End));
+        Show(Prompt);
+        Output.Append(mark).Append("\r\n");
+        Prompt = null;
     }
 
-    public TerminalView Clear(StringBuilder output) => Draw(output.Append("\e[H\e[2J"));
+    public void Clear()
+    {
+        Output.Append("\e[H\e[2J");
+        Draw();
+    }
 
     /// <summary>
     /// Redraws after a resize. Each row ends with an explicit line break, so a wider terminal keeps the rows and a
     /// narrower one wraps each separately.
     /// </summary>
-    public TerminalView Resize(int columns, int rows, StringBuilder output)
+    public void Resize(int newColumns, int newRows)
     {
-        TerminalView resized = this with { Columns = Math.Max(columns, MinColumns), Rows = Math.Max(rows, MinRows) };
-        if (Prompt is null)
-            return resized;
         Window window = Layout();
-        int cursorRow =
-            window.RowWidths.Take(window.CursorRow).Sum(width => Math.Max(1, RowsOf(width, resized.Columns)))
-            + window.CursorColumn / resized.Columns;
-        (resized with { CursorRow = Math.Min(cursorRow, resized.Rows - 1) }).Erase(output);
-        return resized.Draw(output);
+        (columns, rows) = (Math.Max(newColumns, MinColumns), Math.Max(newRows, MinRows));
+        int above = window.RowWidths.Take(window.CursorRow).Sum(width => Math.Max(1, (width + columns - 1) / columns));
+        _cursorRow = Math.Min(above + window.CursorColumn / columns, rows - 1);
+        Show(Prompt);
     }
 
-    private static int RowsOf(int width, int columns) => (width + columns - 1) / columns;
-
-    private void Erase(StringBuilder output)
+    private void Erase()
     {
         if (Prompt is null)
             return;
-        output.Append('\r');
-        if (CursorRow > 0)
-            output.Append(CultureInfo.InvariantCulture, $"\e[{CursorRow}A");
-        output.Append("\e[J");
+        Output.Append('\r');
+        if (_cursorRow > 0)
+            Output.Append(CultureInfo.InvariantCulture, $"\e[{_cursorRow}A");
+        Output.Append("\e[J");
     }
 
-    private TerminalView Draw(StringBuilder output)
+    private void Draw()
     {
         if (Prompt is null)
-            return this with { CursorRow = 0 };
+            return;
         Window window = Layout();
-        output.Append(window.Shown);
+        Output.Append(window.Shown);
         // At the right edge a terminal defers wrapping until the next character, so wrap explicitly.
         if (window.EndsAtEdge)
-            output.Append("\r\n");
+            Output.Append("\r\n");
         if (window.LastRow > window.CursorRow)
-            output.Append(CultureInfo.InvariantCulture, $"\e[{window.LastRow - window.CursorRow}A");
-        output.Append('\r');
+            Output.Append(CultureInfo.InvariantCulture, $"\e[{window.LastRow - window.CursorRow}A");
+        Output.Append('\r');
         if (window.CursorColumn > 0)
-            output.Append(CultureInfo.InvariantCulture, $"\e[{window.CursorColumn}C");
-        return this with { CursorRow = window.CursorRow };
+            Output.Append(CultureInfo.InvariantCulture, $"\e[{window.CursorColumn}C");
+        _cursorRow = window.CursorRow;
+        _drawn = (line.Text, line.Cursor);
     }
 
     /// <summary>The visible part of the prompt and the line. Rows are counted from the first visible one.</summary>
@@ -118,8 +117,8 @@ public sealed record TerminalView(
 
     private Window Layout()
     {
-        string whole = Prompt + Text;
-        int target = (Prompt?.Length ?? 0) + Cursor;
+        string whole = Prompt + line.Text;
+        int target = (Prompt?.Length ?? 0) + line.Cursor;
         List<int> rowStarts = [0];
         List<int> widths = [];
         int cursorRow = 0;
@@ -129,7 +128,7 @@ public sealed record TerminalView(
         {
             int length = StringInfo.GetNextTextElementLength(whole, at);
             int width = DisplayWidth.OfElement(whole.AsSpan(at, length));
-            if (column + width > Columns)
+            if (column + width > columns)
             {
                 rowStarts.Add(at);
                 widths.Add(column);
@@ -144,7 +143,7 @@ public sealed record TerminalView(
             at += length;
         }
         widths.Add(column);
-        bool edge = column == Columns;
+        bool edge = column == columns;
         int lastRow = rowStarts.Count - 1 + (edge ? 1 : 0);
         if (target >= whole.Length)
         {
@@ -153,7 +152,7 @@ public sealed record TerminalView(
         }
 
         // If the line is taller than the screen, show the rows around the cursor and leave one row free.
-        int visible = Rows - 1;
+        int visible = rows - 1;
         int first = Math.Clamp(cursorRow - visible + 1, 0, Math.Max(0, lastRow - visible + 1));
         int end = first + visible < rowStarts.Count ? rowStarts[first + visible] : whole.Length;
         bool cut = end < whole.Length;
@@ -172,7 +171,7 @@ public sealed record TerminalView(
 
     private string Styled(TextSpan span)
     {
-        string code = !Color
+        string code = !color
             ? ""
             : span.Style switch
             {

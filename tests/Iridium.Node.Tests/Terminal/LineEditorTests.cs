@@ -1,7 +1,7 @@
-using System.Collections.Immutable;
 using System.Globalization;
 using FsCheck;
 using FsCheck.Fluent;
+using Iridium.Node.Shell;
 using Iridium.Node.Terminal;
 
 namespace Iridium.Node.Tests.Terminal;
@@ -10,25 +10,34 @@ public sealed class LineEditorTests
 {
     private static readonly string[] Commands = ["!quit", "!history", "!program", "!ps"];
 
-    private static readonly LineEditor Editor = new(before =>
+    private static CompletionWords Complete(string before) =>
         before.StartsWith('!')
             ? new CompletionWords(0, [.. Commands.Where(c => c.StartsWith(before, StringComparison.Ordinal))])
-            : new CompletionWords(0, [])
-    );
+            : new CompletionWords(0, []);
 
-    private static (LineState State, List<LineEvent> Events) Press(
-        LineState state,
-        params IEnumerable<Keystroke> strokes
-    )
+    private static ShellState Press(string keys) => Press(new ShellState(80, 24, color: false, Complete), Keys(keys));
+
+    /// <summary>Presses keys in a session that always prompts at once.</summary>
+    private static ShellState Press(ShellState state, params IEnumerable<Keystroke> strokes)
     {
-        List<LineEvent> events = [];
         foreach (Keystroke stroke in strokes)
         {
-            (state, LineEvent? happened) = Editor.Press(state, stroke);
-            if (happened is not null)
-                events.Add(happened);
+            if (state.View.Prompt is null)
+                state.Prompt(">>> ");
+            state.Press(stroke);
         }
-        return (state, events);
+        return state;
+    }
+
+    private static int Bells(ShellState state) => state.View.Output.ToString().Count(sent => sent == '\a');
+
+    /// <summary>Walks the history up to its oldest line, and returns it from there.</summary>
+    private static string[] HistoryOf(ShellState state)
+    {
+        Stack<string> lines = [];
+        while (state.Line.Edit(new Keystroke(Key.Up)))
+            lines.Push(state.Line.Text);
+        return [.. lines];
     }
 
     /// <summary>Key names are in angle brackets, and everything else is typed: <c>ab&lt;Left&gt;c</c>.</summary>
@@ -50,7 +59,7 @@ public sealed class LineEditorTests
         }
     }
 
-    private static string Shown(LineState line) => line.Text.Insert(line.Cursor, "|");
+    private static string Shown(ShellState state) => state.Line.Text.Insert(state.Line.Cursor, "|");
 
     [Theory]
     [InlineData("load", "load|")]
@@ -72,48 +81,40 @@ public sealed class LineEditorTests
     [InlineData("日本<Left>x", "日x|本")]
     [InlineData("e\u0301a<Left><Backspace>", "|a")]
     [InlineData("😀b<Home><Delete>", "|b")]
-    public void Keys_edit_as_in_readline(string keys, string shown) =>
-        Assert.Equal(shown, Shown(Press(LineState.Empty, Keys(keys)).State));
+    public void Keys_edit_as_in_readline(string keys, string shown) => Assert.Equal(shown, Shown(Press(keys)));
 
     [Fact]
     public void Enter_submits_the_whole_line_wherever_the_cursor_is()
     {
-        (LineState after, List<LineEvent> events) = Press(LineState.Empty, Keys("hlt<Home><Enter>"));
-        Assert.Equal([new LineEvent.Submitted("hlt")], events);
-        Assert.Equal("", after.Text);
-        Assert.Equal(["hlt"], after.History.ToArray());
+        ShellState state = Press("hlt<Home><Enter>");
+        Assert.Equal([new ScreenEvent.LineTyped("hlt")], state.Effects);
+        Assert.Equal("", state.Line.Text);
+        Assert.Equal(["hlt"], HistoryOf(state));
     }
 
     [Fact]
     public void History_is_walked_and_the_draft_comes_back()
     {
-        (LineState state, _) = Press(LineState.Empty, Keys("one<Enter>two<Enter>dra"));
-        (state, _) = Press(state, new Keystroke(Key.Up));
-        Assert.Equal("two|", Shown(state));
-        (state, _) = Press(state, new Keystroke(Key.Up));
-        Assert.Equal("one|", Shown(state));
-        (LineState same, List<LineEvent> events) = Press(state, new Keystroke(Key.Up));
-        Assert.Equal("one|", Shown(same));
-        Assert.Equal([new LineEvent.Ignored()], events);
-        (state, _) = Press(state, new Keystroke(Key.Down), new Keystroke(Key.Down));
-        Assert.Equal("dra|", Shown(state));
+        ShellState state = Press("one<Enter>two<Enter>dra");
+        Assert.Equal("two|", Shown(Press(state, Keys("<Up>"))));
+        Assert.Equal("one|", Shown(Press(state, Keys("<Up>"))));
+        Assert.Equal(0, Bells(state));
+        Assert.Equal("one|", Shown(Press(state, Keys("<Up>"))));
+        Assert.Equal(1, Bells(state));
+        Assert.Equal("dra|", Shown(Press(state, Keys("<Down><Down>"))));
     }
 
     [Fact]
     public void Empty_and_repeated_lines_do_not_fill_the_history() =>
-        Assert.Equal(
-            ["a", "b", "a"],
-            Press(LineState.Empty, Keys("a<Enter>a<Enter>   <Enter><Enter>b<Enter>a<Enter>")).State.History.ToArray()
-        );
+        Assert.Equal(["a", "b", "a"], HistoryOf(Press("a<Enter>a<Enter>   <Enter><Enter>b<Enter>a<Enter>")));
 
     [Fact]
     public void The_history_drops_its_oldest_lines()
     {
-        LineState state = LineState.Empty;
-        for (int n = 0; n < LineEditor.HistoryLines + 5; n++)
-            state = Press(state, Keys(n.ToString(CultureInfo.InvariantCulture) + "<Enter>")).State;
-        Assert.Equal(LineEditor.HistoryLines, state.History.Length);
-        Assert.Equal("5", state.History[0]);
+        string keys = string.Concat(Enumerable.Range(0, LineEditor.HistoryLines + 5).Select(n => $"{n}<Enter>"));
+        string[] history = HistoryOf(Press(keys));
+        Assert.Equal(LineEditor.HistoryLines, history.Length);
+        Assert.Equal("5", history[0]);
     }
 
     [Theory]
@@ -121,40 +122,34 @@ public sealed class LineEditorTests
     [InlineData("!p<Tab>", "!p|")]
     [InlineData("!pr<Tab>", "!program |")]
     [InlineData("!zzz<Tab>", "!zzz|")]
-    public void Tab_completes_commands(string keys, string shown) =>
-        Assert.Equal(shown, Shown(Press(LineState.Empty, Keys(keys)).State));
+    public void Tab_completes_commands(string keys, string shown) => Assert.Equal(shown, Shown(Press(keys)));
 
     [Fact]
-    public void Tab_shows_the_choices_when_there_are_several()
-    {
-        LineEvent.Choices choices = Assert.IsType<LineEvent.Choices>(
-            Assert.Single(Press(LineState.Empty, Keys("!p<Tab>")).Events)
-        );
-        Assert.Equal(["!program", "!ps"], choices.Words.ToArray());
-    }
+    public void Tab_shows_the_choices_when_there_are_several() =>
+        Assert.Contains("!program  !ps\r\n>>> !p", Press("!p<Tab>").View.Output.ToString());
 
     [Fact]
     public void Ctrl_d_ends_the_input_on_an_empty_line_only()
     {
-        Assert.Equal([new LineEvent.Ended()], Press(LineState.Empty, Keys("<EndOfInput>")).Events);
-        Assert.Equal([new LineEvent.Ignored()], Press(LineState.Empty, Keys("a<EndOfInput>")).Events);
+        Assert.Equal([new ScreenEvent.InputEnded()], Press("<EndOfInput>").Effects);
+        ShellState typing = Press("a<EndOfInput>");
+        Assert.Empty(typing.Effects);
+        Assert.Equal(1, Bells(typing));
     }
 
     [Theory]
     [InlineData("\e")]
     [InlineData("\u202E")]
     [InlineData("\u0085")]
-    public void Control_characters_are_ignored(string text) =>
-        Assert.Equal("", Press(LineState.Empty, Keyboard.Typing(text)).State.Text);
+    public void Control_characters_are_ignored(string text) => Assert.Equal("", Press(text).Line.Text);
 
     [Fact]
     public void A_line_has_a_limit()
     {
-        LineState full = Press(LineState.Empty, Keyboard.Typing(new string('x', LineEditor.LineCharacters))).State;
-        Assert.Equal(LineEditor.LineCharacters, full.Text.Length);
-        (LineState after, List<LineEvent> events) = Press(full, Keyboard.Typing("y"));
-        Assert.Equal(full, after);
-        Assert.Equal([new LineEvent.Ignored()], events);
+        string full = new('x', LineEditor.LineCharacters);
+        ShellState state = Press(full + "y");
+        Assert.Equal(full + "|", Shown(state));
+        Assert.Equal(1, Bells(state));
     }
 
     /// <summary>For any keys, the cursor stays between characters, and no line is lost or invented.</summary>
@@ -169,14 +164,13 @@ public sealed class LineEditorTests
         Arbitrary<Keystroke[]> strokes = Gen.ArrayOf(Gen.Frequency((3, typed), (2, pressed))).ToArbitrary();
         Check.One(Config.QuickThrowOnFailure.WithMaxTest(500), Prop.ForAll(strokes, keys =>
             {
-                LineState line = LineState.Empty;
+                ShellState state = Press("");
                 foreach (Keystroke key in keys)
                 {
-                    (line, LineEvent? happened) = Editor.Press(line, key);
+                    LineEditor line = Press(state, key).Line;
                     int[] borders = [.. StringInfo.ParseCombiningCharacters(line.Text), line.Text.Length];
                     Assert.Contains(line.Cursor, borders);
-                    Assert.InRange(line.Recalled, 0, line.History.Length);
-                    if (happened is LineEvent.Submitted)
+                    if (key.Key is Key.Enter or Key.PastedBlankLine)
                         Assert.Equal("", line.Text);
                 }
             }));

@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using System.Text;
 using FsCheck;
 using FsCheck.Fluent;
 using Iridium.Node.Shell;
@@ -13,36 +11,40 @@ public sealed class ShellStateTests
 {
     private sealed class Person(int columns, int rows, bool color = false)
     {
-        private static readonly LineEditor Editor = new(_ => new CompletionWords(0, []));
-        private readonly List<ScreenEvent> _effects = [];
-
         public VirtualTerminal Terminal { get; } = new(columns, rows);
-        public ShellState State { get; private set; } = ShellState.Start(columns, rows, color);
+        public ShellState State { get; } = new(columns, rows, color, _ => new CompletionWords(0, []));
         public string Sent { get; private set; } = "";
 
-        public List<ScreenEvent> Effects => [.. _effects];
+        public List<ScreenEvent> Effects => State.Effects;
 
-        public Person Sees(params IEnumerable<ShellInput> inputs)
+        public Person Sees(params IEnumerable<Input> inputs)
         {
-            var output = new StringBuilder();
-            foreach (ShellInput input in inputs)
-                State = State.After(input, Editor, output, _effects);
-            State = State.Settled(output);
+            foreach (Input input in inputs)
+                input.Apply(State);
+            State.View.Settle();
+            string output = State.View.Output.ToString();
+            State.View.Output.Clear();
             Sent += output;
-            Terminal.Send(output.ToString());
+            Terminal.Send(output);
             return this;
         }
 
-        public Person Types(string text) =>
-            Sees(Keyboard.Typing(text).Select(stroke => new ShellInput.KeyPressed(stroke)));
+        public Person Types(string text) => Sees(Keyboard.Typing(text).Select(stroke => new KeyPressed(stroke)));
 
-        public Person Presses(Key key) => Sees(new ShellInput.KeyPressed(new Keystroke(key)));
+        public Person Presses(Key key) => Sees(new KeyPressed(new Keystroke(key)));
     }
 
-    private static ShellInput.Written Line(string text, TextStyle style = TextStyle.Plain) =>
-        new([ScreenLine.Of(text, style)]);
+    private record Input(Action<ShellState> Apply);
 
-    private static readonly ShellInput.Prompted Prompt = new(">>> ");
+    private sealed record KeyPressed(Keystroke Stroke) : Input(state => state.Press(Stroke));
+
+    private sealed record Written(ScreenLine Line) : Input(state => state.View.Write([Line]));
+
+    private sealed record Prompted(string Text) : Input(state => state.Prompt(Text));
+
+    private static Written Line(string text, TextStyle style = TextStyle.Plain) => new(ScreenLine.Of(text, style));
+
+    private static readonly Prompted Prompt = new(">>> ");
 
     [Fact]
     public void An_event_appears_above_the_line_being_typed()
@@ -69,7 +71,7 @@ public sealed class ShellStateTests
             .Sees(Prompt)
             .Types("!quit")
             .Presses(Key.Enter)
-            .Sees(Line("Farewell! Have a great day!"), new ShellInput.Closed(0));
+            .Sees(Line("Farewell! Have a great day!"), new Input(state => state.Close(0)));
         Assert.Equal([">>> !quit", "Farewell! Have a great day!"], person.Terminal.Lines);
         Assert.Equal([new ScreenEvent.LineTyped("!quit"), new ScreenEvent.Closed(0)], person.Effects);
         Assert.Equal((2, 0), person.Terminal.Cursor);
@@ -118,7 +120,7 @@ public sealed class ShellStateTests
     [Fact]
     public void Another_prompt_replaces_the_one_shown()
     {
-        Person person = new Person(40, 10).Sees(Prompt).Types("x").Sees(new ShellInput.Prompted("path: "));
+        Person person = new Person(40, 10).Sees(Prompt).Types("x").Sees(new Prompted("path: "));
         Assert.Equal(["path: x"], person.Terminal.Lines);
     }
 
@@ -133,7 +135,7 @@ public sealed class ShellStateTests
     public void In_a_block_tab_indents_and_a_pasted_blank_line_goes_with_the_next()
     {
         Person person = new Person(80, 24)
-            .Sees(new ShellInput.Prompted(Texts.ContinuationPrompt))
+            .Sees(new Prompted(Texts.ContinuationPrompt))
             .Presses(Key.PastedBlankLine)
             .Presses(Key.Tab)
             .Types("pass")
@@ -156,8 +158,8 @@ public sealed class ShellStateTests
     public void Nothing_is_ever_torn_lost_or_doubled()
     {
         string[] pieces = ["a", "b ", "日", "e\u0301", "😀"];
-        Gen<ShellInput> typed = Gen.Elements(pieces.SelectMany(Keyboard.Typing).ToArray())
-            .Select(ShellInput (stroke) => new ShellInput.KeyPressed(stroke));
+        Gen<Input> typed = Gen.Elements(pieces.SelectMany(Keyboard.Typing).ToArray())
+            .Select(Input (stroke) => new KeyPressed(stroke));
         Key[] keys =
         [
             Key.Left,
@@ -170,41 +172,35 @@ public sealed class ShellStateTests
             Key.Up,
             Key.Interrupt,
         ];
-        Gen<ShellInput> pressed = Gen.Elements(keys)
-            .Select(ShellInput (key) => new ShellInput.KeyPressed(new Keystroke(key)));
-        Gen<ShellInput> written = Gen.Elements(
+        Gen<Input> pressed = Gen.Elements(keys).Select(Input (key) => new KeyPressed(new Keystroke(key)));
+        Gen<Input> written = Gen.Elements(
                 "event",
                 "",
                 "a line that is wider than the terminal is",
                 "日本語日本語日本語"
             )
-            .Select(ShellInput (text) => Line(text));
-        Gen<ShellInput> input = Gen.Frequency(
-            (6, typed),
-            (4, pressed),
-            (2, written),
-            (2, Gen.Constant<ShellInput>(Prompt))
-        );
-        Arbitrary<(int, ShellInput[])> cases = Gen.Choose(7, 12)
+            .Select(Input (text) => Line(text));
+        Gen<Input> input = Gen.Frequency((6, typed), (4, pressed), (2, written), (2, Gen.Constant<Input>(Prompt)));
+        Arbitrary<(int, Input[])> cases = Gen.Choose(7, 12)
             .SelectMany(columns => Gen.ArrayOf(input).Select(inputs => (columns, inputs)))
             .ToArbitrary();
 
         Check.One(Config.QuickThrowOnFailure.WithMaxTest(500), Prop.ForAll(cases, run =>
             {
-                (int columns, ShellInput[] inputs) = run;
+                (int columns, Input[] inputs) = run;
                 var person = new Person(columns, 200);
                 List<string> expected = [];
-                foreach (ShellInput next in inputs)
+                foreach (Input next in inputs)
                 {
-                    TerminalView before = person.State.View with { Text = person.State.Line.Text };
+                    var before = (person.State.View.Prompt, person.State.Line.Text);
                     person.Sees(next);
-                    if (next is ShellInput.Written w)
-                        expected.AddRange(Rows(w.Lines[0].Text, columns));
+                    if (next is Written w)
+                        expected.AddRange(Rows(w.Line.Text, columns));
                     // One input may finish several lines, when keys were typed ahead; those runs are checked by their
                     // ends.
-                    if (next is ShellInput.Prompted && person.Effects.Count > 0 && before.Prompt is null)
+                    if (next is Prompted && person.Effects.Count > 0 && before.Prompt is null)
                         return;
-                    if (before.Prompt is null || next is not ShellInput.KeyPressed key)
+                    if (before.Prompt is null || next is not KeyPressed key)
                         continue;
                     if (key.Stroke.Key == Key.Enter)
                         expected.AddRange(Rows(before.Prompt + before.Text, columns, finished: true));
@@ -213,7 +209,7 @@ public sealed class ShellStateTests
                 }
                 TerminalView view = person.State.View;
                 if (view.Prompt is not null)
-                    expected.AddRange(Rows(view.Prompt + view.Text, columns));
+                    expected.AddRange(Rows(view.Prompt + person.State.Line.Text, columns));
                 while (expected.Count > 0 && expected[^1].Length == 0)
                     expected.RemoveAt(expected.Count - 1);
                 Assert.Equal(expected, person.Terminal.Lines);
