@@ -204,7 +204,7 @@ internal sealed class NodeService(
     private ILocalScreen OpenScreen()
     {
         if (options.DaemonMode || options.IgnoresInput)
-            return new DaemonScreen(Console.Out);
+            return new PlainScreen(input: null, Console.Out, echo: false);
         if (!resources.HasTerminal)
             return new PlainScreen(StandardStreams.Input, Console.Out, echo: Console.IsInputRedirected);
         var completion = new LineCompletion(sessions.Known, sessions.Complete);

@@ -10,29 +10,34 @@ namespace Iridium.Node.Terminal;
 /// The screen of a process without a terminal: standard input and output, without colors. A prompt is written together
 /// with its line, so that the output reads like a session and events never split a line.
 /// </summary>
+/// <param name="input">Null for a daemon, which only prints events.</param>
 /// <param name="echo">
 /// Whether to write the input lines. If not, the terminal echoes them, and the prompt is written first.
 /// </param>
-public sealed class PlainScreen(TextReader input, TextWriter output, bool echo) : ILocalScreen
+public sealed class PlainScreen(TextReader? input, TextWriter output, bool echo) : ILocalScreen
 {
     private readonly Channel<string> _prompts = Channel.CreateUnbounded<string>();
     private readonly TaskCompletionSource<int> _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly LineReader _in = new(input);
     private readonly Lock _writing = new();
 
     public bool IsInteractive => !echo;
 
+    public bool HasInput => input is not null;
+
     public Task<int> Closed => _closed.Task;
 
-    public void Start(Action<ScreenEvent> perform) =>
-        new Thread(() => ReadLines(perform)) { IsBackground = true, Name = "standard input" }.Start();
+    public void Start(Action<ScreenEvent> perform)
+    {
+        if (input is not null)
+            new Thread(() => ReadLines(new(input), perform)) { IsBackground = true, Name = "standard input" }.Start();
+    }
 
     public void Write(ImmutableArray<ScreenLine> lines) =>
         Put(string.Concat(lines.Select(line => line.Text + Environment.NewLine)));
 
     public void Prompt(string text)
     {
-        if (!echo)
+        if (HasInput && !echo)
             Put(text);
         _prompts.Writer.TryWrite(text);
     }
@@ -43,7 +48,7 @@ public sealed class PlainScreen(TextReader input, TextWriter output, bool echo) 
         _closed.TrySetResult(exitCode);
     }
 
-    private void ReadLines(Action<ScreenEvent> perform)
+    private void ReadLines(LineReader lines, Action<ScreenEvent> perform)
     {
         while (_prompts.Reader.WaitToReadAsync().AsTask().GetAwaiter().GetResult())
         {
@@ -51,7 +56,7 @@ public sealed class PlainScreen(TextReader input, TextWriter output, bool echo) 
             // A prompt replaces the one before it.
             while (_prompts.Reader.TryRead(out string? asked))
                 prompt = asked;
-            if (ReadLine(prompt) is { } line)
+            if (ReadLine(lines, prompt) is { } line)
             {
                 perform(new ScreenEvent.LineTyped(line));
                 continue;
@@ -63,11 +68,11 @@ public sealed class PlainScreen(TextReader input, TextWriter output, bool echo) 
         }
     }
 
-    private string? ReadLine(string prompt)
+    private string? ReadLine(LineReader lines, string prompt)
     {
         while (true)
         {
-            LineRead read = _in.Read(LineEditor.LineCharacters);
+            LineRead read = lines.Read(LineEditor.LineCharacters);
             if (read.IsEnd)
                 return null;
             // Windows editors start a file with a byte order mark.
@@ -93,6 +98,10 @@ public sealed class PlainScreen(TextReader input, TextWriter output, bool echo) 
             {
                 output.Write(text);
                 output.Flush();
+            }
+            catch (IOException) when (!HasInput)
+            {
+                // A daemon keeps running without its output.
             }
             catch (OutputLostException lost)
             {

@@ -20,7 +20,7 @@ public sealed class LineCompletionTests
         {
             CompletionTimeout = TimeSpan.FromSeconds(60),
         };
-        sessions.Open(new DaemonScreen(TextWriter.Null));
+        sessions.Open(new PlainScreen(input: null, TextWriter.Null, echo: false));
         var completion = new LineCompletion(sessions.Known, sessions.Complete);
 
         foreach (

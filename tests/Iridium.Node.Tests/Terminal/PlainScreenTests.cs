@@ -41,6 +41,32 @@ public sealed class PlainScreenTests
         Assert.Equal("Welcome\n>>> got a\n>>> \n", await Transcript("a\n", echo: false));
 
     [Fact]
+    public void A_daemon_prints_events_and_no_prompt()
+    {
+        var output = new StringWriter();
+        var screen = new PlainScreen(input: null, output, echo: false);
+        screen.Start(_ => Assert.Fail("A daemon has no input."));
+        screen.Prompt(">>> ");
+        screen.Write([ScreenLine.Of("node2 joined")]);
+        Assert.Equal("node2 joined\n", output.ToString());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Lost_output_ends_a_session_and_not_a_daemon(bool hasInput)
+    {
+        var screen = new PlainScreen(hasInput ? TextReader.Null : null, new BrokenPipe(), echo: false);
+        screen.Write([ScreenLine.Of("node2 joined")]);
+        Assert.Equal(hasInput, screen.Closed.IsCompleted);
+    }
+
+    private sealed class BrokenPipe : StringWriter
+    {
+        public override void Flush() => throw new OutputLostException("Broken pipe", readerHasGone: true);
+    }
+
+    [Fact]
     public async Task A_last_line_without_a_terminator_counts() =>
         Assert.Equal("Welcome\n>>> a\ngot a\n", await Transcript("a", echo: true));
 
