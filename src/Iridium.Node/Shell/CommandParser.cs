@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.RegularExpressions;
 using Iridium.Vm.Assembly;
 
 namespace Iridium.Node.Shell;
@@ -11,7 +12,7 @@ namespace Iridium.Node.Shell;
 /// System.CommandLine would need as much code around it: it splits only at double quotes, does not expose its error
 /// messages, and has no argument kinds for completion.
 /// </remarks>
-public static class CommandParser
+public static partial class CommandParser
 {
     public static CommandLine Parse(string line)
     {
@@ -113,34 +114,14 @@ public static class CommandParser
             string.Equals(argument.Option, word, StringComparison.OrdinalIgnoreCase)
         );
 
-    private static ImmutableArray<Word> Split(string text)
-    {
-        var words = ImmutableArray.CreateBuilder<Word>();
-        int index = 0;
-        while (true)
-        {
-            while (index < text.Length && char.IsWhiteSpace(text[index]))
-                index++;
-            if (index == text.Length)
-                return words.ToImmutable();
-            words.Add(ReadWord(text, ref index));
-        }
-    }
+    private static ImmutableArray<Word> Split(string text) =>
+        [
+            .. from word in WordSyntax().Matches(text)
+            let quoted = word.Groups["quoted"]
+            select new Word(quoted.Success ? quoted.Value : word.Value, quoted.Success, word.Index),
+        ];
 
     // Quotes open only at the start of a word, so that a file may be called O'Hara's.
-    private static Word ReadWord(string text, ref int index)
-    {
-        int start = index;
-        if (text[index] is '"' or '\'')
-        {
-            char quote = text[index++];
-            int end = text.IndexOf(quote, index);
-            string quoted = end < 0 ? text[index..] : text[index..end];
-            index = end < 0 ? text.Length : end + 1;
-            return new Word(quoted, WasQuoted: true, start);
-        }
-        while (index < text.Length && !char.IsWhiteSpace(text[index]))
-            index++;
-        return new Word(text[start..index], WasQuoted: false, start);
-    }
+    [GeneratedRegex("""'(?<quoted>[^']*)'?|"(?<quoted>[^"]*)"?|\S+""")]
+    private static partial Regex WordSyntax();
 }

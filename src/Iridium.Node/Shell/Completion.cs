@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.RegularExpressions;
 
 namespace Iridium.Node.Shell;
 
@@ -9,7 +10,7 @@ namespace Iridium.Node.Shell;
 public sealed record CompletionOffer(int Start, ImmutableArray<string> Candidates, ArgumentKind? Kind);
 
 /// <summary>Completes commands and their arguments according to the <see cref="CommandTable"/>.</summary>
-public static class Completion
+public static partial class Completion
 {
     private static readonly CompletionOffer None = new(0, [], null);
 
@@ -20,7 +21,7 @@ public static class Completion
     public static CompletionOffer For(string line, int cursor, Func<ArgumentKind, string, IEnumerable<string>> known)
     {
         string typed = line[..Math.Clamp(cursor, 0, line.Length)];
-        int start = StartOfWord(typed);
+        int start = WordSyntax().Matches(typed).First(one => one.Index + one.Length == typed.Length).Index;
         string word = typed[start..];
         string before = typed[..start].Trim();
         if (before.Length == 0)
@@ -48,22 +49,9 @@ public static class Completion
             );
     }
 
-    /// <summary>Returns the index of the last word. An open quote groups words.</summary>
-    private static int StartOfWord(string typed)
-    {
-        int start = 0;
-        char quote = '\0';
-        for (int at = 0; at < typed.Length; at++)
-        {
-            if (quote != '\0')
-                quote = typed[at] == quote ? '\0' : quote;
-            else if (char.IsWhiteSpace(typed[at]))
-                start = at + 1;
-            else if (at == start && typed[at] is '"' or '\'')
-                quote = typed[at];
-        }
-        return start;
-    }
+    /// <summary>An open quote groups words. After white space, the last word is empty.</summary>
+    [GeneratedRegex("""('[^']*'?|"[^"]*"?)?\S*""")]
+    private static partial Regex WordSyntax();
 
     private static CompletionOffer ForArgument(
         CommandEntry entry,
