@@ -30,8 +30,10 @@ internal sealed class BackgroundOutput(ShellOptions options, bool isInteractive,
     private readonly Dictionary<ProgramId, Attachment> _attached = [];
     private readonly Dictionary<ProgramId, long> _shownOffsets = [];
     private readonly List<QueuedLine> _queue = [];
-    private readonly LineRateLimiter _rateLimiter = new(options.MaxLinesPerSecond);
     private bool _isBatchDue = true;
+    private TimeSpan _secondStartedAt;
+    private int _noticesInSecond;
+    private int _suppressed;
 
     /// <param name="Label">How messages name the program.</param>
     private sealed record Attachment(ProgramId Id, string Label, AttachReason Reason)
@@ -141,16 +143,19 @@ internal sealed class BackgroundOutput(ShellOptions options, bool isInteractive,
     /// <summary>Shows a line unless the rate limit is exceeded.</summary>
     public void Notify(ScreenLine line, TimeSpan now)
     {
-        if (_rateLimiter.Allows(now))
+        if (now - _secondStartedAt >= TimeSpan.FromSeconds(1))
+            (_secondStartedAt, _noticesInSecond) = (now, 0);
+        if (++_noticesInSecond <= options.MaxLinesPerSecond)
             Write(line);
-        else if (_rateLimiter.Suppressed == 1)
+        else if (++_suppressed == 1)
             effects.Add(new SessionEffect.StartTimer(SessionTimer.Suppressed, TimeSpan.FromSeconds(1)));
     }
 
     public void ReportSuppressed()
     {
-        if (_rateLimiter.TakeSuppressed() is > 0 and int lines)
-            Write(ScreenLine.Of(Texts.Suppressed(lines), TextStyle.Quiet));
+        if (_suppressed > 0)
+            Write(ScreenLine.Of(Texts.Suppressed(_suppressed), TextStyle.Quiet));
+        _suppressed = 0;
     }
 
     private void OnAttached(Attachment program, ProgramAttached attached)

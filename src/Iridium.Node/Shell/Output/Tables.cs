@@ -40,7 +40,7 @@ internal static class Tables
 
     public static ImmutableArray<ScreenLine> Members(IEnumerable<ClusterMember> nodes)
     {
-        var table = new TextTable(new("ALIAS"), new("ADDRESS"), new("STATUS"), new("ROLES"), new("REACHABILITY"));
+        var table = new TextTable("ALIAS", "ADDRESS", "STATUS", "ROLES", "REACHABILITY");
         foreach (ClusterMember node in nodes)
         {
             string reachability = string.Concat(
@@ -77,7 +77,7 @@ internal static class Tables
 
     public static ImmutableArray<ScreenLine> Symbols(ImmutableArray<Symbol> symbols)
     {
-        var table = new TextTable(new("SYMBOL"), new("KIND"), new("VALUE", true));
+        var table = new TextTable("SYMBOL", "KIND", "VALUE") { EndsWithNumber = true };
         foreach (Symbol symbol in symbols)
         {
             string kind = symbol.Kind switch
