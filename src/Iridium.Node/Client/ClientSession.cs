@@ -225,7 +225,7 @@ internal sealed record ClientSession(ParseResult Words, ApiClient Api, bool Json
         await foreach (Received<T>[] chunk in rows.Chunk(RowsPerTable))
         {
             isEmpty = false;
-            var table = new TextTable([.. columns.Select(column => new TextTable.Column(column.Heading))]);
+            var table = new TextTable([.. columns.Select(column => column.Heading)]);
             foreach (Received<T> row in chunk)
                 table.Add([.. columns.Select(column => new TextSpan(default, Format(column.Cell(row.Value))))]);
             foreach (ScreenLine line in table.ToLines())

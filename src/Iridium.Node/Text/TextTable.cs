@@ -4,17 +4,19 @@ using System.Globalization;
 namespace Iridium.Node.Text;
 
 /// <summary>A table whose columns are as wide as their widest cell and two spaces apart.</summary>
-internal sealed class TextTable(params TextTable.Column[] columns)
+internal sealed class TextTable(params string[] headings)
 {
     private const string Gap = "  ";
 
     /// <summary>A wider cell overflows its column. Otherwise one long name would pad every row.</summary>
     private const int MaxWidth = 120;
-    private readonly List<TextSpan[]> _rows = [];
+    private readonly List<TextSpan[]> _rows =
+    [
+        Array.ConvertAll(headings, text => new TextSpan(TextStyle.Heading, text)),
+    ];
 
-    /// <param name="Heading">Shown above the column.</param>
-    /// <param name="IsNumber">Whether the column is right-aligned.</param>
-    internal readonly record struct Column(string Heading, bool IsNumber = false);
+    /// <summary>Whether the last column is right-aligned.</summary>
+    public bool EndsWithNumber { get; init; }
 
     public void Add(params TextSpan[] cells)
     {
@@ -24,31 +26,18 @@ internal sealed class TextTable(params TextTable.Column[] columns)
 
     public ImmutableArray<ScreenLine> ToLines()
     {
-        int[] widths =
-        [
-            .. columns.Select(
-                (column, index) => _rows.Select(row => Width(row[index].Text)).Append(Width(column.Heading)).Max()
-            ),
-        ];
-        TextSpan[] headings = [.. columns.Select(column => new TextSpan(TextStyle.Heading, column.Heading))];
-        return [.. _rows.Prepend(headings).Select(row => Line(row, widths))];
-    }
+        int[] widths = [.. _rows[0].Select((_, column) => _rows.Max(row => Width(row[column].Text)))];
+        return [.. _rows.Select(row => ScreenLine.Of(row.Select(Pad)))];
 
-    private ScreenLine Line(TextSpan[] row, int[] widths)
-    {
-        var spans = new List<TextSpan>();
-        for (int index = 0; index < row.Length; index++)
+        TextSpan Pad(TextSpan cell, int column)
         {
-            bool isLast = index == row.Length - 1;
-            string padding = new(' ', Math.Max(0, Math.Min(widths[index], MaxWidth) - Width(row[index].Text)));
-            string text = row[index].Text;
-            text =
-                columns[index].IsNumber ? padding + text
-                : isLast ? text
-                : text + padding;
-            spans.Add(row[index] with { Text = isLast ? text : text + Gap });
+            string padding = new(' ', Math.Max(0, Math.Min(widths[column], MaxWidth) - Width(cell.Text)));
+            string text =
+                column < widths.Length - 1 ? cell.Text + padding + Gap
+                : EndsWithNumber ? padding + cell.Text
+                : cell.Text;
+            return cell with { Text = text };
         }
-        return ScreenLine.Of(spans);
     }
 
     private static int Width(string text) => new StringInfo(text).LengthInTextElements;

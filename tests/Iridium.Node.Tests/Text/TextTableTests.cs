@@ -7,7 +7,7 @@ public sealed class TextTableTests
     [Fact]
     public void One_long_cell_does_not_pad_every_row_to_its_length()
     {
-        var table = new TextTable(new("SYMBOL"), new("KIND"));
+        var table = new TextTable("SYMBOL", "KIND");
         string name = new('x', 4000);
         table.Add(new(TextStyle.Plain, name), new(TextStyle.Plain, "label"));
         table.Add(new(TextStyle.Plain, "a"), new(TextStyle.Plain, "data"));
