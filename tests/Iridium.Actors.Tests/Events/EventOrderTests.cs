@@ -141,11 +141,31 @@ public sealed class EventOrderTests : EventTest
         await PublishAsync("go", 2, "a");
         await Until(() => Database.Count("iridium_run WHERE status = 'skipped'") == 1);
 
-        // The node learns of the erasure only with its next lease.
-        await Client.EraseSubjectAsync("a");
+        // As when another node erases it and crashes, this one learns of that only with its next lease.
+        var eraser = new SubjectEraser(Host.Services.Session.Store!.Database, Client.Tenant, "a");
+        while ((await eraser.ErasePageAsync()).HasMore)
+            continue;
         await PublishAsync("go", 3, "a");
 
         await NotesAsync("after 3");
+    }
+
+    [Fact]
+    public async Task An_erasure_ends_its_activation_although_an_older_one_of_the_deployment_stays()
+    {
+        await StartNodeAsync();
+        await DeployAsync("app", HandlerOf("take", Serial));
+        await PublishAsync("go", 1, "a");
+        await NotesAsync("take 1");
+        await PublishAsync("go", 2, "b");
+        await NotesAsync("take 2");
+        await Until(() => Database.Count("iridium_run WHERE status = 'succeeded'") == 2);
+
+        await Client.EraseSubjectAsync("b");
+
+        await Until(() => Host.Cluster.Status.ActivePrograms < 2);
+        // The other one, which would be passivated first, is still active.
+        Assert.Equal(1, Database.Count("iridium_program WHERE owner IS NOT NULL"));
     }
 
     [Fact]

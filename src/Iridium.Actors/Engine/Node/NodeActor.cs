@@ -213,7 +213,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
             case EvictDeleted:
                 _parts.Routes.LocalJobs.Tell(new JobActor.ReadJobs());
                 _machine.OnDeploymentsChanged(tenant);
-                _machine.EvictDeleted(done);
+                _machine.EvictDeleted(tenant, done);
                 break;
             case EvictScripts:
                 _parts.Resources.ForgetActivity(tenant);

@@ -27,11 +27,8 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
     private readonly AuditSchedule _audits = new();
     private readonly Rebalancer _rebalancer = new();
 
-    /// <summary>Those for which the activations were last offered their versions; null to offer all again.</summary>
-    private Revisions? _offered = Revisions.None;
-
-    /// <summary>The store's revision at the last search for deleted programs; null to search again.</summary>
-    private long? _evictedRevision;
+    /// <summary>Those of the last check for upgrades and deletions; null to check all activations again.</summary>
+    private Revisions? _checked = Revisions.None;
 
     /// <summary>Whether the node is shutting down, and starts no further activation.</summary>
     public bool IsStopping { get; private set; }
@@ -138,15 +135,16 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
     public void OnTick()
     {
         StoreStatus store = host.Store;
-        if (_offered?.Latest != store.Revisions.Latest)
+        if (_checked?.Latest != store.Revisions.Latest)
         {
-            host.OfferUpgrades([
-                .. programs.Named.Where(one => _offered?.Of(one.Id.Tenant) != store.Revisions.Of(one.Id.Tenant)),
-            ]);
-            _offered = store.Revisions;
+            ActiveProgram[] changed =
+            [
+                .. programs.Named.Where(one => _checked?.Of(one.Id.Tenant) != store.Revisions.Of(one.Id.Tenant)),
+            ];
+            _checked = store.Revisions;
+            host.OfferUpgrades(changed);
+            host.FindDeleted(changed, done: null);
         }
-        if (_evictedRevision != store.Revisions.Latest)
-            EvictDeleted(done: null);
         if (store is { HasLease: true, IsUsable: true } && _audits.TryStart(host.Milliseconds))
             host.ListOwned();
         for (int left = MaxLeavingPerTick; left > 0 && _paused.TryDequeue(out ActiveProgram? paused); )
@@ -171,20 +169,17 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
             attempt.IsObsolete |= id.Tenant == tenant;
     }
 
-    public void OnOffersFailed() => _offered = null;
+    public void OnOffersFailed() => _checked = null;
 
-    /// <summary>Ends the activations whose deployment or tenant the store shows to be deleted.</summary>
-    public void EvictDeleted(Acknowledgement? done)
-    {
-        _evictedRevision = host.Store.Revisions.Latest;
-        host.FindDeleted([.. programs.Named], done);
-    }
+    /// <summary>Ends the activations of a tenant's programs that the store shows to be deleted.</summary>
+    public void EvictDeleted(string tenant, Acknowledgement done) =>
+        host.FindDeleted([.. programs.Named.Where(one => one.Id.Tenant == tenant)], done);
 
     /// <param name="deleted">Null if the store could not be read.</param>
     public void OnDeletedFound(IReadOnlyList<ActiveProgram>? deleted, Acknowledgement? done)
     {
         if (deleted is null)
-            _evictedRevision = null;
+            _checked = null;
         Discard(deleted ?? [], done);
     }
 
@@ -282,10 +277,7 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
     {
         // The checks for announcements that this node has missed did not include the program.
         if (attempt.Revision != host.Store.Revisions.Of(activation.Id.Tenant))
-        {
-            _offered = null;
-            _evictedRevision = null;
-        }
+            _checked = null;
         Requester[] waiting = attempt.Requests.TakeAll(host.Milliseconds);
         if (waiting.Length == 0)
             return;

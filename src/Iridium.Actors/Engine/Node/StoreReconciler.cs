@@ -70,7 +70,8 @@ internal sealed class StoreReconciler(
     {
         try
         {
-            foreach (var deployment in ByDeployment(programs).Where(group => group.Key.Name.Length > 0))
+            var deployments = programs.GroupBy(one => (one.Id.Tenant, Name: one.Activation.Template.Deployment));
+            foreach (var deployment in deployments.Where(group => group.Key.Name.Length > 0))
             {
                 (string tenant, string name) = deployment.Key;
                 // One read serves them all.
@@ -120,31 +121,24 @@ internal sealed class StoreReconciler(
         }
     }
 
-    /// <summary>Finds the activations whose deployment or tenant has been deleted.</summary>
+    /// <summary>Finds the activations of deleted programs.</summary>
     /// <remarks>
-    /// Only the store can tell them from those of a successor with the same name. A deletion affects all programs that
-    /// its deployment had at the time, and so always the one that was activated first. Only that one is looked up,
-    /// unless it has been deleted. So are the children without names, which go with their parents.
+    /// Only the store can tell them from those of a successor with the same name. Each is looked up, because an erasure
+    /// or a batch deletes only some of a deployment's instances.
     /// </remarks>
     public async Task<List<ActiveProgram>> FindDeletedAsync(ActiveProgram[] named)
     {
+        List<ActiveProgram> deleted = [];
         // A program whose creation is not committed has no row yet. The store fences its creation instead.
-        var deployments = ByDeployment(named.Where(program => program.Activation.IsStored));
-        if (deployments.Count == 0)
-            return [];
-        ProgramStore store = await session.GetAsync().ConfigureAwait(false);
-        IEnumerable<ActiveProgram> oldest = deployments.Select(group => group.MinBy(one => one.Activation.Number)!);
-        IEnumerable<ActiveProgram> children = deployments
-            .SelectMany(group => group)
-            .Where(program => program.Activation.Record.Parent?.Sender is not null);
-        HashSet<ActiveProgram> deleted = new(
-            await FindDeletedAsync(store, oldest.Concat(children)).ConfigureAwait(false),
-            ReferenceEqualityComparer.Instance
-        );
-        IEnumerable<ActiveProgram> suspects = deployments
-            .Where(group => group.Any(deleted.Contains))
-            .SelectMany(group => group);
-        return await FindDeletedAsync(store, suspects).ConfigureAwait(false);
+        ActiveProgram[] stored = Array.FindAll(named, program => program.Activation.IsStored);
+        foreach (ActiveProgram[] page in stored.Chunk(Page))
+        {
+            ProgramStore store = await session.GetAsync().ConfigureAwait(false);
+            long[] instances = [.. page.Select(program => program.Activation.Record.Instance)];
+            HashSet<long> existing = [.. await store.Catalog.FindInstancesAsync(instances).ConfigureAwait(false)];
+            deleted.AddRange(page.Where(program => !existing.Contains(program.Activation.Record.Instance)));
+        }
+        return deleted;
     }
 
     public async Task<IReadOnlyList<(long Instance, ProgramId Id)>> ListOwnedAsync(long node)
@@ -163,24 +157,5 @@ internal sealed class StoreReconciler(
             isSettled &= !responses.OfType<Busy>().Any();
         }
         return isSettled;
-    }
-
-    private static ILookup<(string Tenant, string Name), ActiveProgram> ByDeployment(
-        IEnumerable<ActiveProgram> programs
-    ) => programs.ToLookup(program => (program.Id.Tenant, program.Activation.Template.Deployment));
-
-    private static async Task<List<ActiveProgram>> FindDeletedAsync(
-        ProgramStore store,
-        IEnumerable<ActiveProgram> programs
-    )
-    {
-        List<ActiveProgram> deleted = [];
-        foreach (ActiveProgram[] page in programs.Chunk(Page))
-        {
-            long[] instances = [.. page.Select(program => program.Activation.Record.Instance)];
-            HashSet<long> existing = [.. await store.Catalog.FindInstancesAsync(instances).ConfigureAwait(false)];
-            deleted.AddRange(page.Where(program => !existing.Contains(program.Activation.Record.Instance)));
-        }
-        return deleted;
     }
 }

@@ -23,7 +23,7 @@ internal sealed record Descriptions(ImmutableArray<ProgramDescription> Programs)
 /// <summary>Stops the activation of an instance whose catalog row was deleted.</summary>
 internal sealed record Evict(string Name, long Instance) : INodeRequest;
 
-/// <summary>Stops the activations of all deployments and tenants that the store shows to be deleted.</summary>
+/// <summary>Stops the activations of those of the tenant's programs that the store shows to be deleted.</summary>
 internal sealed record EvictDeleted : INodeRequest;
 
 /// <summary>Terminates the tenant's unnamed scripts, and forgets its recent activity.</summary>
