@@ -24,23 +24,25 @@ public sealed record TenantIsolation
 {
     private const string SharedPrefix = "shared:";
 
-    private TenantIsolation(IsolationKind kind, string? pool)
+    private readonly string _text;
+
+    private TenantIsolation(IsolationKind kind, string text)
     {
         Kind = kind;
-        Pool = pool;
+        _text = text;
     }
 
     /// <summary>A worker of the tenant's own. Use it for customers, and for code from language models.</summary>
-    public static TenantIsolation Dedicated { get; } = new(IsolationKind.Dedicated, null);
+    public static TenantIsolation Dedicated { get; } = new(IsolationKind.Dedicated, "dedicated");
 
     /// <summary>The node's process. Calls are fastest there, so use it for code that you trust as your own.</summary>
-    public static TenantIsolation InProcess { get; } = new(IsolationKind.InProcess, null);
+    public static TenantIsolation InProcess { get; } = new(IsolationKind.InProcess, "in-process");
 
     /// <summary>The kind of process.</summary>
     internal IsolationKind Kind { get; }
 
     /// <summary>The name that was given to <see cref="Shared"/>; <see langword="null"/> for the other kinds.</summary>
-    public string? Pool { get; }
+    public string? Pool => Kind == IsolationKind.Shared ? _text[SharedPrefix.Length..] : null;
 
     /// <summary>
     /// Returns the isolation of tenants that share a worker. It protects the node, but not those tenants from each
@@ -51,7 +53,7 @@ public sealed record TenantIsolation
     public static TenantIsolation Shared(string pool)
     {
         Names.ValidateLabel(pool, nameof(pool), "The name of a shared worker");
-        return new TenantIsolation(IsolationKind.Shared, pool);
+        return new TenantIsolation(IsolationKind.Shared, SharedPrefix + pool);
     }
 
     /// <summary>Reads the text that <see cref="ToString"/> returns.</summary>
@@ -81,13 +83,7 @@ public sealed record TenantIsolation
     }
 
     /// <summary>Returns <c>dedicated</c>, <c>shared:NAME</c> or <c>in-process</c>.</summary>
-    public override string ToString() =>
-        Kind switch
-        {
-            IsolationKind.Dedicated => "dedicated",
-            IsolationKind.InProcess => "in-process",
-            _ => SharedPrefix + Pool,
-        };
+    public override string ToString() => _text;
 
     private sealed class Converter : JsonConverter<TenantIsolation>
     {

@@ -146,53 +146,41 @@ internal sealed class SecretTable(SqlDatabase database)
     /// <summary>Encrypts the secrets and webhooks that have another key with the current one.</summary>
     public async Task<SecretRotation> RotateAsync(SecretKeys keys, CancellationToken cancellationToken)
     {
-        SecretRotation secrets = await RotateAsync($"iridium_secret", Select, keys, cancellationToken)
-            .ConfigureAwait(false);
-        SecretRotation webhooks = await RotateAsync($"iridium_webhook", WebhookTable.Select, keys, cancellationToken)
-            .ConfigureAwait(false);
-        return new SecretRotation
-        {
-            Rotated = secrets.Rotated + webhooks.Rotated,
-            Unreadable = secrets.Unreadable + webhooks.Unreadable,
-        };
-    }
-
-    private async Task<SecretRotation> RotateAsync(
-        SqlText table,
-        SqlText select,
-        SecretKeys keys,
-        CancellationToken cancellationToken
-    )
-    {
         long rotated = 0;
         long unreadable = 0;
-        var outdated = database.EnumerateAsync(NodeTask.Administration, After, Read, PageSize, cancellationToken);
-        await foreach (StoredSecret[] page in outdated.Chunk(PageSize).ConfigureAwait(false))
-        {
-            List<(StoredSecret Old, StoredSecret New)> changes = [];
-            foreach (StoredSecret old in page)
-            {
-                if (keys.Decrypt(old) is { } value)
-                    changes.Add((old, keys.Encrypt(old, value)));
-            }
-            List<SqlStatement> updates = await database
-                .WriteAsync(NodeTask.Administration, "secret", transaction =>
-                    ValueTask.FromResult(
-                        changes.ConvertAll(change => Replace(transaction, table, change.Old, change.New))
-                    )
-                )
-                .ConfigureAwait(false);
-            rotated += updates.Sum(update => update.Changes);
-            unreadable += page.Length - changes.Count;
-        }
+        await RotateTableAsync($"iridium_secret", Select).ConfigureAwait(false);
+        await RotateTableAsync($"iridium_webhook", WebhookTable.Select).ConfigureAwait(false);
         return new SecretRotation { Rotated = rotated, Unreadable = unreadable };
 
-        SqlText After(StoredSecret? last) =>
-            $"""
-                {select} WHERE (t.name, s.name) > ({last?.Tenant ?? ""}, {last?.Name ?? ""})
-                    AND s.key_id <> {keys.CurrentId}
-                ORDER BY t.name, s.name
-                """;
+        async Task RotateTableAsync(SqlText table, SqlText select)
+        {
+            var outdated = database.EnumerateAsync(NodeTask.Administration, After, Read, PageSize, cancellationToken);
+            await foreach (StoredSecret[] page in outdated.Chunk(PageSize).ConfigureAwait(false))
+            {
+                List<(StoredSecret Old, StoredSecret New)> changes = [];
+                foreach (StoredSecret old in page)
+                {
+                    if (keys.Decrypt(old) is { } value)
+                        changes.Add((old, keys.Encrypt(old, value)));
+                }
+                List<SqlStatement> updates = await database
+                    .WriteAsync(NodeTask.Administration, "secret", transaction =>
+                        ValueTask.FromResult(
+                            changes.ConvertAll(change => Replace(transaction, table, change.Old, change.New))
+                        )
+                    )
+                    .ConfigureAwait(false);
+                rotated += updates.Sum(update => update.Changes);
+                unreadable += page.Length - changes.Count;
+            }
+
+            SqlText After(StoredSecret? last) =>
+                $"""
+                    {select} WHERE (t.name, s.name) > ({last?.Tenant ?? ""}, {last?.Name ?? ""})
+                        AND s.key_id <> {keys.CurrentId}
+                    ORDER BY t.name, s.name
+                    """;
+        }
     }
 
     /// <remarks>A secret that has been set again since it was read keeps its new value.</remarks>

@@ -59,7 +59,9 @@ internal sealed class WebhookTable(SqlDatabase database)
                     $"Tenant {tenant} has {MaxWebhooks} webhooks, which is the limit. Delete one first."
                 );
             StoredSecret webhook = make(path);
-            Put(transaction, id, webhook);
+            transaction.Add(
+                $"{Insert(id, webhook)} ON CONFLICT (tenant, name) DO UPDATE SET {ColumnsOf(webhook):assignments}"
+            );
             Revisions.Advance(transaction, tenant);
             return webhook;
         });
@@ -101,11 +103,6 @@ internal sealed class WebhookTable(SqlDatabase database)
             INSERT INTO iridium_webhook (tenant, name, path, {ColumnsOf(webhook, import):names})
             VALUES ({tenant}, {webhook.Name}, {webhook.Host}, {ColumnsOf(webhook, import):values})
             """;
-
-    private static void Put(SqlTransaction transaction, long tenant, StoredSecret webhook) =>
-        transaction.Add(
-            $"{Insert(tenant, webhook)} ON CONFLICT (tenant, name) DO UPDATE SET {ColumnsOf(webhook):assignments}"
-        );
 
     private static (string, SqlValue)[] ColumnsOf(StoredSecret webhook, long? import = null)
     {
