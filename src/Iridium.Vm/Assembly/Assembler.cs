@@ -46,7 +46,7 @@ public static class Assembler
         Assemble(source, fileName, null);
 
     internal static AssemblyResult Assemble(string source, string fileName, AssemblerOptions? options) =>
-        Continue(source, fileName, options ?? AssemblerOptions.Default, new AssemblyStart()).Finish();
+        Continue(source, fileName, options ?? AssemblerOptions.Default, start: null).Finish();
 
     /// <summary>Assembles a file's raw bytes, which must be UTF-8.</summary>
     internal static AssemblyResult Assemble(
@@ -59,7 +59,7 @@ public static class Assembler
             : new AssemblyResult(null, SymbolTable.Empty, [error], []);
 
     /// <summary>Assembles code to append to an existing program.</summary>
-    internal static AssemblyRun Continue(string source, string fileName, AssemblerOptions options, AssemblyStart start)
+    internal static AssemblyRun Continue(string source, string fileName, AssemblerOptions options, AssemblyStart? start)
     {
         var diagnostics = new DiagnosticList();
         var file = new AssemblySource(fileName, source);

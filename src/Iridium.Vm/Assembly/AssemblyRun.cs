@@ -9,7 +9,7 @@ namespace Iridium.Vm.Assembly;
 internal sealed class AssemblyRun
 {
     private readonly DiagnosticList _diagnostics;
-    private readonly AssemblyStart _start;
+    private readonly bool _isInteractive;
     private readonly Scope _scope;
     private readonly List<Placed> _placed = [];
     private readonly List<byte> _data = [];
@@ -31,15 +31,15 @@ internal sealed class AssemblyRun
         Span end,
         DiagnosticList diagnostics,
         AssemblerOptions options,
-        AssemblyStart start
+        AssemblyStart? start
     )
     {
         _diagnostics = diagnostics;
-        _start = start;
-        _scope = new Scope(diagnostics, start.Names);
+        _isInteractive = start is not null;
+        _scope = new Scope(diagnostics, start?.Names);
         _encoder = new Encoder(_scope, diagnostics);
-        _dataLength = start.DataLength;
-        _codeLength = start.CodeLength;
+        _dataLength = start?.DataLength ?? 0;
+        _codeLength = start?.CodeLength ?? 0;
         // A constant can be used before its definition, so collect them all first.
         foreach (Statement.Constant constant in statements.OfType<Statement.Constant>())
             _scope.DeclareConstant(
@@ -47,7 +47,7 @@ internal sealed class AssemblyRun
                 constant.Value ?? new Expression.Literal(constant.Span, default),
                 constant.Span
             );
-        if (start.Interactive)
+        if (_isInteractive)
             _scope.CodeStart = 0;
         foreach (Statement statement in statements)
             Place(statement);
@@ -85,14 +85,7 @@ internal sealed class AssemblyRun
         return new AssemblyResult(image, _scope.ToTable(), SortedDiagnostics(), [.. Lines()]);
     }
 
-    public ImmutableArray<Diagnostic> SortedDiagnostics() =>
-        [
-            .. _diagnostics
-                .OrderBy(d => d.File, StringComparer.Ordinal)
-                .ThenBy(d => d.Line)
-                .ThenBy(d => d.Column)
-                .Distinct(),
-        ];
+    public ImmutableArray<Diagnostic> SortedDiagnostics() => _diagnostics.Sorted();
 
     private IEnumerable<SourceLine> Lines()
     {
@@ -151,7 +144,7 @@ internal sealed class AssemblyRun
 
     private void PlaceLabel(Statement.Label label)
     {
-        if (!_start.Interactive && !HasSection(label.Span))
+        if (!_isInteractive && !HasSection(label.Span))
             _scope.DeclareLabel(label.Name, SymbolKind.Code, 0, label.Span);
         else
             _waitingLabels.Add(label);
@@ -175,7 +168,7 @@ internal sealed class AssemblyRun
     private void CheckEnd(Span end)
     {
         ResolveLabels(_section ?? SymbolKind.Code);
-        if (_start.Interactive || HasBothSections)
+        if (_isInteractive || HasBothSections)
             return;
         string missing = (_sections.Contains(SymbolKind.Data), _sections.Contains(SymbolKind.Code)) switch
         {
@@ -194,7 +187,7 @@ internal sealed class AssemblyRun
     private void PlaceVersion(Statement.Directive directive)
     {
         // Value instructions cannot be mixed with others, including those that a REPL already has.
-        int newest = _start.Interactive ? InstructionSet.NewestVersion : InstructionSet.ValueVersion;
+        int newest = _isInteractive ? InstructionSet.NewestVersion : InstructionSet.ValueVersion;
         Number? requested = directive.Arguments is [{ Syntax: OperandSyntax.Number } argument]
             ? _scope.Evaluate(argument.Value, report: false)
             : null;
@@ -221,7 +214,7 @@ internal sealed class AssemblyRun
             );
             return;
         }
-        if (!_start.Interactive && !HasSection(directive.Span))
+        if (!_isInteractive && !HasSection(directive.Span))
             return;
         bool inCode = _section == SymbolKind.Code;
         if (inCode && directive.Name != ".byte")
@@ -259,7 +252,7 @@ internal sealed class AssemblyRun
 
     private void PlaceOperation(Statement.Operation operation)
     {
-        if (!_start.Interactive)
+        if (!_isInteractive)
         {
             if (!HasSection(operation.Span))
                 return;

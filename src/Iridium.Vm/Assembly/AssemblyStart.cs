@@ -1,17 +1,7 @@
 namespace Iridium.Vm.Assembly;
 
-/// <summary>The assembler's initial state: empty for an image, or the earlier input for a REPL line.</summary>
-internal sealed record AssemblyStart
-{
-    /// <summary>Whether this is a REPL line, which needs no sections and can redeclare names.</summary>
-    public bool Interactive { get; init; }
-
-    /// <summary>The names declared by earlier lines.</summary>
-    public Scope? Names { get; init; }
-
-    /// <summary>The offset at which new data starts.</summary>
-    public int DataLength { get; init; }
-
-    /// <summary>The offset at which new code starts.</summary>
-    public int CodeLength { get; init; }
-}
+/// <summary>The earlier input of a REPL, whose next line needs no sections and can redeclare names.</summary>
+/// <param name="Names">The names declared by earlier lines.</param>
+/// <param name="DataLength">The offset at which new data starts.</param>
+/// <param name="CodeLength">The offset at which new code starts.</param>
+internal sealed record AssemblyStart(Scope Names, int DataLength, int CodeLength);

@@ -1,11 +1,11 @@
-using System.Collections;
+using System.Collections.Immutable;
 
 namespace Iridium.Vm.Assembly;
 
 /// <summary>
 /// Collects the errors of one assembler run, up to a thousand. A file that is not source code can have millions.
 /// </summary>
-internal sealed class DiagnosticList : IReadOnlyCollection<Diagnostic>
+internal sealed class DiagnosticList
 {
     /// <summary>More than anyone reads. A file that is not assembly can have an error on every line.</summary>
     private const int MaxCount = 1000;
@@ -23,7 +23,6 @@ internal sealed class DiagnosticList : IReadOnlyCollection<Diagnostic>
     public void Add(Span span, DiagnosticKind kind, string message, string? hint = null) =>
         Add(Diagnostic.At(span, kind, message, hint));
 
-    public IEnumerator<Diagnostic> GetEnumerator() => _diagnostics.GetEnumerator();
-
-    IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+    public ImmutableArray<Diagnostic> Sorted() =>
+        [.. _diagnostics.OrderBy(d => d.File, StringComparer.Ordinal).ThenBy(d => (d.Line, d.Column)).Distinct()];
 }

@@ -59,10 +59,7 @@ internal static class Disassembler
         if (row is not null && length <= code.Length && TryWrite(row, code[..length]) is { } line)
             return line;
         length = Math.Min(length, code.Length);
-        var bytes = new StringBuilder(".byte");
-        foreach (byte part in code[..length])
-            bytes.Append($" #{part}");
-        return bytes.ToString();
+        return $".byte #{string.Join(" #", code[..length].ToArray())}";
     }
 
     /// <summary>Returns null if the text would assemble to different bytes.</summary>

@@ -7,27 +7,14 @@ namespace Iridium.Vm.Assembly;
 /// The value of an expression: an integer, or a real number if it was written with a point or an exponent. Integers
 /// have arbitrary precision, so a value that does not fit an instruction is reported there instead of being truncated.
 /// </summary>
-internal readonly record struct Number
+/// <param name="Whole">The integer value, or 0 for a real number.</param>
+/// <param name="Real">The nearest f64.</param>
+internal readonly record struct Number(BigInteger Whole, double Real, bool IsReal)
 {
     /// <summary>Numbers beyond the largest f64 are useless, so longer literals are not parsed.</summary>
     private const int MaxDigits = 1100;
 
     private static readonly Number Largest = OfReal(double.PositiveInfinity);
-
-    private Number(BigInteger whole, double real, bool isReal)
-    {
-        Whole = whole;
-        Real = real;
-        IsReal = isReal;
-    }
-
-    /// <summary>The integer value, or 0 for a real number.</summary>
-    public BigInteger Whole { get; }
-
-    /// <summary>The nearest f64.</summary>
-    public double Real { get; }
-
-    public bool IsReal { get; }
 
     /// <summary>Whether the number exceeds every f64, and therefore every operand.</summary>
     public bool IsTooLarge => !double.IsFinite(Real);

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
+using System.Text.Unicode;
 
 namespace Iridium.Vm.Assembly;
 
@@ -31,17 +32,9 @@ internal static class SourceEncoding
         int zero = bytes.IndexOf((byte)0);
         if (zero >= 0)
             bytes = bytes[..zero];
-        for (int at = 0; at < bytes.Length; )
-        {
-            int ascii = bytes[at..].IndexOfAnyExceptInRange((byte)0, (byte)0x7F);
-            if (ascii < 0)
-                break;
-            at += ascii;
-            if (Rune.DecodeFromUtf8(bytes[at..], out _, out int length) != OperationStatus.Done)
-                return at;
-            at += length;
-        }
-        return zero;
+        char[] text = new char[bytes.Length];
+        OperationStatus status = Utf8.ToUtf16(bytes, text, out int valid, out _, replaceInvalidSequences: false);
+        return status == OperationStatus.Done ? zero : valid;
     }
 
     private static Diagnostic Explain(ReadOnlySpan<byte> bytes, int wrong, string fileName)

@@ -53,7 +53,8 @@ internal sealed class DecodedProgram(int codeStart, byte[] data)
             return known;
         if (image is IMachineFactory)
             throw new ArgumentException("The image is not an assembly program. Use Machine.Create.", nameof(image));
-        DecodedProgram decoded = Decoder.Decode(image.CodeBytes, image.ReadOnlyBytes, image.CodeStart, image.Version);
+        var decoded = new DecodedProgram(image.CodeStart, image.ReadOnlyBytes);
+        Decoder.Append(decoded, image.CodeBytes, image.Version);
         return (DecodedProgram?)Interlocked.CompareExchange(ref image.Decoded, decoded, null) ?? decoded;
     }
 

@@ -10,13 +10,6 @@ namespace Iridium.Vm.Execution;
 /// </summary>
 internal static class Decoder
 {
-    public static DecodedProgram Decode(ReadOnlySpan<byte> code, byte[] data, int codeStart, int version)
-    {
-        var program = new DecodedProgram(codeStart, data);
-        Append(program, code, version);
-        return program;
-    }
-
     /// <summary>Decodes code to append to a program, without reprocessing the existing code.</summary>
     public static void Append(DecodedProgram program, ReadOnlySpan<byte> code, int version)
     {

@@ -84,19 +84,7 @@ public class VerifiedImage
 
     private protected static int LengthOf(byte[][] parts) => parts.Sum(part => part.Length);
 
-    private static byte[] Join(byte[][] parts)
-    {
-        if (parts is [var only])
-            return only;
-        byte[] whole = new byte[LengthOf(parts)];
-        int length = 0;
-        foreach (byte[] part in parts)
-        {
-            part.CopyTo(whole, length);
-            length += part.Length;
-        }
-        return whole;
-    }
+    private static byte[] Join(byte[][] parts) => parts is [var only] ? only : [.. parts.SelectMany(part => part)];
 
     private protected byte[] ComputeHash(Func<FileBundle, ReadOnlyMemory<byte>> hashOf)
     {

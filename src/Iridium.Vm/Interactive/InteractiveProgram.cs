@@ -54,21 +54,9 @@ internal sealed class InteractiveProgram
     public AppendResult Append(string source, string fileName = "line", SourceResolver? include = null)
     {
         int address = _code.WrittenCount;
-        AssemblyRun run = Assembler.Continue(
-            source,
-            fileName,
-            _options with
-            {
-                Include = include ?? _options.Include,
-            },
-            new AssemblyStart
-            {
-                Interactive = true,
-                Names = _names,
-                DataLength = _data.WrittenCount,
-                CodeLength = address,
-            }
-        );
+        AssemblerOptions options = _options with { Include = include ?? _options.Include };
+        var start = new AssemblyStart(_names, _data.WrittenCount, address);
+        AssemblyRun run = Assembler.Continue(source, fileName, options, start);
         ImmutableArray<Diagnostic> diagnostics = run.SortedDiagnostics();
         if (!diagnostics.IsEmpty)
             return new AppendResult(diagnostics, 0);

@@ -28,17 +28,7 @@ internal static class CoreMembers
             [Classes.AsyncGenerator] = GeneratorMembers.AsyncTable,
             [AsyncStepObject.Type] = AsyncStepObject.Members,
             [Classes.Iterator] = GeneratorMembers.IteratorTable,
-            [Classes.Of(ErrorKind.BaseException)] = ExceptionMembers.Table,
-            [Classes.Of(ErrorKind.NameError)] = ExceptionMembers.NameTable,
-            [Classes.Of(ErrorKind.AttributeError)] = ExceptionMembers.AttributeErrorTable,
-            [Classes.Of(ErrorKind.ImportError)] = ExceptionMembers.ImportErrorTable,
-            [Classes.Of(ErrorKind.SyntaxError)] = ExceptionMembers.SyntaxErrorTable,
-            [Classes.Of(ErrorKind.OSError)] = ExceptionMembers.OperatingSystemErrorTable,
-            [Classes.Of(ErrorKind.UnicodeDecodeError)] = ExceptionMembers.UnicodeErrorTable,
-            [Classes.Of(ErrorKind.UnicodeEncodeError)] = ExceptionMembers.UnicodeErrorTable,
-            [Classes.Of(ErrorKind.UnicodeTranslateError)] = ExceptionMembers.TranslateErrorTable,
-            [Classes.Of(ErrorKind.KeyError)] = ExceptionMembers.KeyErrorTable,
-            [Classes.Of(ErrorKind.StopIteration)] = ExceptionMembers.StopIterationTable,
-            [Classes.Of(ErrorKind.SystemExit)] = ExceptionMembers.SystemExitTable,
-        };
+        }
+            .Concat(ExceptionMembers.Tables.Select(one => KeyValuePair.Create(Classes.Of(one.Kind), one.Members)))
+            .ToDictionary();
 }

@@ -16,7 +16,7 @@ internal static class ExceptionMembers
         "end_offset",
     ];
 
-    public static MemberTable Table { get; } =
+    private static MemberTable Table { get; } =
         new()
         {
             { "__new__", "cls, *args, **kwargs", New },
@@ -43,35 +43,32 @@ internal static class ExceptionMembers
             { "add_note", "self, note, /", AddNote },
         };
 
-    public static MemberTable NameTable { get; } = Details(("name", NoArgument));
-
-    public static MemberTable AttributeErrorTable { get; } = Details(("name", NoArgument), ("obj", NoArgument));
-
-    public static MemberTable ImportErrorTable { get; } =
-        Details(("msg", 0), ("name", NoArgument), ("path", NoArgument));
-
-    public static MemberTable SyntaxErrorTable { get; } =
-        Details([("msg", 0), .. LocationFields.Select(name => (name, NoArgument))]);
-
-    public static MemberTable OperatingSystemErrorTable { get; } =
-        Details(("errno", 0), ("strerror", 1), ("filename", NoArgument), ("filename2", NoArgument));
-
-    public static MemberTable UnicodeErrorTable { get; } =
+    private static MemberTable UnicodeErrorTable { get; } =
         Details(("encoding", 0), ("object", 1), ("start", 2), ("end", 3), ("reason", 4));
 
-    public static MemberTable TranslateErrorTable { get; } =
-        Details(("encoding", NoArgument), ("object", 0), ("start", 1), ("end", 2), ("reason", 3));
-
-    public static MemberTable KeyErrorTable { get; } =
-        new()
-        {
-            // Show the key's repr, because an empty string would be invisible.
-            { "__str__", "self, /", DescribeKey },
-        };
-
-    public static MemberTable StopIterationTable { get; } = Details(("value", 0));
-
-    public static MemberTable SystemExitTable { get; } = Details(("code", 0));
+    /// <summary>The members that each type of exception adds to those of its bases.</summary>
+    public static (ErrorKind Kind, MemberTable Members)[] Tables { get; } =
+    [
+        (ErrorKind.BaseException, Table),
+        (ErrorKind.NameError, Details(("name", NoArgument))),
+        (ErrorKind.AttributeError, Details(("name", NoArgument), ("obj", NoArgument))),
+        (ErrorKind.ImportError, Details(("msg", 0), ("name", NoArgument), ("path", NoArgument))),
+        (ErrorKind.SyntaxError, Details([("msg", 0), .. LocationFields.Select(name => (name, NoArgument))])),
+        (
+            ErrorKind.OSError,
+            Details(("errno", 0), ("strerror", 1), ("filename", NoArgument), ("filename2", NoArgument))
+        ),
+        (ErrorKind.UnicodeDecodeError, UnicodeErrorTable),
+        (ErrorKind.UnicodeEncodeError, UnicodeErrorTable),
+        (
+            ErrorKind.UnicodeTranslateError,
+            Details(("encoding", NoArgument), ("object", 0), ("start", 1), ("end", 2), ("reason", 3))
+        ),
+        // Show the key's repr, because an empty string would be invisible.
+        (ErrorKind.KeyError, new() { { "__str__", "self, /", DescribeKey } }),
+        (ErrorKind.StopIteration, Details(("value", 0))),
+        (ErrorKind.SystemExit, Details(("code", 0))),
+    ];
 
     /// <summary>
     /// The <c>__new__</c> of an exception type with a native <c>__init__</c>, which the machine would call only for a

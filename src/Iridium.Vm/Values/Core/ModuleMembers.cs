@@ -41,7 +41,6 @@ internal static class ModuleMembers
 
     private static void Describe(ref NativeCall call, ModuleObject module)
     {
-        // Error messages quote the name before anything is charged for them.
         module.Name = call.String(1) is { Length: <= MaxNameLength } name
             ? name
             : throw ProgramErrors.Value($"the name of a module has at most {MaxNameLength} characters");

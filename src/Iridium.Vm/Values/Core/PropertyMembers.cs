@@ -27,21 +27,9 @@ internal static class PropertyMembers
                     || IsAbstract(Self(ref call).Setter)
                     || IsAbstract(Self(ref call).Deleter)
             },
-            {
-                "getter",
-                "self, function, /",
-                static (ref call) => With(ref call, call[1], Self(ref call).Setter, Self(ref call).Deleter)
-            },
-            {
-                "setter",
-                "self, function, /",
-                static (ref call) => With(ref call, Self(ref call).Getter, call[1], Self(ref call).Deleter)
-            },
-            {
-                "deleter",
-                "self, function, /",
-                static (ref call) => With(ref call, Self(ref call).Getter, Self(ref call).Setter, call[1])
-            },
+            { "getter", "self, function, /", static (ref call) => With(ref call, call[1], Value.None, Value.None) },
+            { "setter", "self, function, /", static (ref call) => With(ref call, Value.None, call[1], Value.None) },
+            { "deleter", "self, function, /", static (ref call) => With(ref call, Value.None, Value.None, call[1]) },
             {
                 "__get__",
                 "self, instance, owner=None, /",
@@ -98,6 +86,7 @@ internal static class PropertyMembers
         return Value.None;
     }
 
+    /// <summary>Copies the property. None keeps an accessor as it is.</summary>
     private static Value With(ref NativeCall call, Value getter, Value setter, Value deleter) =>
         call.Call(
             Self(ref call).Class,

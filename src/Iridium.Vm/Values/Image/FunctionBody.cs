@@ -16,7 +16,7 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     public readonly int Registers = code.Registers;
 
     /// <summary>The first register that holds no variable. A call does not clear the registers from here on.</summary>
-    public readonly int Variables = CountVariables(code);
+    public readonly int Variables = Liveness.Variables(code).End;
 
     /// <summary>The first instruction. For a function of the prelude, it is null until the code is decoded.</summary>
     public Op* Start;
@@ -247,13 +247,5 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
             kept[instruction] = (byte)count;
         }
         return kept;
-    }
-
-    private static int CountVariables(FunctionCode code)
-    {
-        int count = code.Parameters.Length + code.Captures.Length;
-        foreach ((_, byte register) in code.Variables)
-            count = Math.Max(count, register + 1);
-        return Math.Max(count, (code.Kind & FunctionKind.ClassBody) != 0 ? 1 : 0);
     }
 }

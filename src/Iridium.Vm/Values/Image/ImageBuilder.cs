@@ -10,8 +10,7 @@ internal sealed class ImageBuilder
 {
     private readonly List<Value> _constants = [];
     private readonly Dictionary<(object, int, int), int> _known = [];
-    private readonly List<(string Name, int Module)> _globals = [];
-    private readonly Dictionary<(int Module, string Name), int> _slots = [];
+    private readonly OrderedDictionary<GlobalCode, int> _slots = [];
     private readonly List<ModuleCode> _modules = [];
     private readonly List<FunctionBuilder> _functions = [];
     private readonly Dictionary<string, int> _prelude = new(StringComparer.Ordinal);
@@ -25,7 +24,6 @@ internal sealed class ImageBuilder
     {
         _constants = [.. start._constants];
         _known = new(start._known);
-        _globals = [.. start._globals];
         _slots = new(start._slots);
         _modules = [.. start._modules];
         _functions = [.. start._functions];
@@ -80,11 +78,7 @@ internal sealed class ImageBuilder
     /// </summary>
     public int Global(int module, string name)
     {
-        if (!_slots.TryGetValue((module, name), out int slot))
-        {
-            _slots[(module, name)] = slot = _globals.Count;
-            _globals.Add((name, module));
-        }
+        _slots.TryAdd(new GlobalCode(name, module), _slots.Count, out int slot);
         return slot;
     }
 
@@ -107,8 +101,8 @@ internal sealed class ImageBuilder
         to.Number(_constants.Count);
         foreach (Value constant in _constants)
             to.Constant(constant);
-        to.Number(_globals.Count);
-        foreach ((string name, int module) in _globals)
+        to.Number(_slots.Count);
+        foreach ((string name, int module) in _slots.Keys)
         {
             to.Text(name);
             to.Number(module);

@@ -120,7 +120,7 @@ internal static class Liveness
         return handlers;
     }
 
-    private static RegisterSet Variables(FunctionCode code)
+    public static RegisterSet Variables(FunctionCode code)
     {
         RegisterSet variables = Range(0, code.Parameters.Length + code.Captures.Length);
         foreach ((_, byte register) in code.Variables)
