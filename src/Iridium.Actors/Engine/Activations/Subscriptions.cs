@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Iridium.Actors.Engine.Protocol;
 using Iridium.Actors.Engine.Routing;
+using Iridium.Vm.Values;
 
 namespace Iridium.Actors.Engine.Activations;
 
@@ -173,17 +174,10 @@ internal sealed class Subscriptions(long start, Updates template)
     }
 
     /// <summary>Returns the index of the first chunk that ends after an offset.</summary>
-    private int IndexOf(long offset)
-    {
-        int low = 0;
-        int high = _chunks.Count;
-        while (low < high)
-        {
-            int middle = (low + high) / 2;
-            (low, high) = _chunks[middle].End <= offset ? (middle + 1, high) : (low, middle);
-        }
-        return low;
-    }
+    private int IndexOf(long offset) =>
+        Bisection.CountLeading(_chunks.Count, (Chunks: _chunks, offset), static (at, index) =>
+            at.Chunks[index].End <= at.offset
+        );
 
     private long SizeFrom(int index) =>
         index >= _chunks.Count ? 0 : End - _chunks[index].Offset + (long)ChunkOverhead * (_chunks.Count - index);

@@ -223,17 +223,10 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     /// <summary>Returns the source position of an instruction.</summary>
     public CodePosition PositionOf(int instruction)
     {
-        int low = 0;
-        int high = Code.Positions.Length;
-        while (low < high)
-        {
-            int middle = (low + high) / 2;
-            if (Code.Positions[middle].Instruction > instruction)
-                high = middle;
-            else
-                low = middle + 1;
-        }
-        return low == 0 ? default : Code.Positions[low - 1];
+        int count = Bisection.CountLeading(Code.Positions.Length, (Code.Positions, instruction), static (at, index) =>
+            at.Positions[index].Instruction <= at.instruction
+        );
+        return count == 0 ? default : Code.Positions[count - 1];
     }
 
     private byte[] CountKept(RegisterSet[] live)

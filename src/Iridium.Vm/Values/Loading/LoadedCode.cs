@@ -119,17 +119,10 @@ internal sealed unsafe class LoadedCode
 
     private CodeUnit? UnitAt(Op* op)
     {
-        int low = 0;
-        int high = _byAddress.Count;
-        while (low < high)
-        {
-            int middle = (low + high) / 2;
-            if (_byAddress[middle].Ops > op)
-                high = middle;
-            else
-                low = middle + 1;
-        }
-        return low > 0 && _byAddress[low - 1].Contains(op) ? _byAddress[low - 1] : null;
+        int count = Bisection.CountLeading(_byAddress.Count, (Units: _byAddress, Op: (nuint)op), static (at, index) =>
+            (nuint)at.Units[index].Ops <= at.Op
+        );
+        return count > 0 && _byAddress[count - 1].Contains(op) ? _byAddress[count - 1] : null;
     }
 
     private string Intern(string text, OrderedDictionary<string, string> own, bool isModule)

@@ -63,36 +63,23 @@ internal sealed class ZoneTable
     /// </summary>
     public Period AtLocal(long local, bool isSecond)
     {
-        local = InTable(local);
-        int low = 0;
-        int high = _periods.Length - 1;
-        while (low < high)
+        var wanted = (Periods: _periods, Local: InTable(local), IsSecond: isSecond);
+        int transitions = Bisection.CountLeading(_periods.Length - 1, wanted, static (at, index) =>
         {
-            int middle = (low + high + 1) / 2;
-            long before = _periods[middle - 1].Offset;
-            long after = _periods[middle].Offset;
-            if (local >= _periods[middle].Start + (isSecond ? Math.Min(before, after) : Math.Max(before, after)))
-                low = middle;
-            else
-                high = middle - 1;
-        }
-        return _periods[low];
+            (long before, long after) = (at.Periods[index].Offset, at.Periods[index + 1].Offset);
+            long offset = at.IsSecond ? Math.Min(before, after) : Math.Max(before, after);
+            return at.Local >= at.Periods[index + 1].Start + offset;
+        });
+        return _periods[transitions];
     }
 
     /// <param name="isSecond">Whether the instant's local time has occurred before.</param>
     public long OffsetAtUtc(long utc, out bool isSecond)
     {
         utc = InTable(utc);
-        int low = 0;
-        int high = _periods.Length - 1;
-        while (low < high)
-        {
-            int middle = (low + high + 1) / 2;
-            if (utc >= _periods[middle].Start)
-                low = middle;
-            else
-                high = middle - 1;
-        }
+        int low = Bisection.CountLeading(_periods.Length - 1, (Periods: _periods, utc), static (at, index) =>
+            at.utc >= at.Periods[index + 1].Start
+        );
         isSecond = low > 0 && utc - _periods[low].Start < _periods[low - 1].Offset - _periods[low].Offset;
         return _periods[low].Offset;
     }

@@ -100,18 +100,6 @@ internal sealed class MountedFile
     private ReadOnlySpan<char> RestOf(int index) => _entries!.Value[index].Path.AsSpan(_prefixLength);
 
     /// <summary>Returns the index of the first path that does not sort before a text.</summary>
-    private int FirstFrom(string text)
-    {
-        int low = 0;
-        int high = _entries!.Value.Count;
-        while (low < high)
-        {
-            int middle = low + (high - low) / 2;
-            if (RestOf(middle).SequenceCompareTo(text) < 0)
-                low = middle + 1;
-            else
-                high = middle;
-        }
-        return low;
-    }
+    private int FirstFrom(string text) =>
+        Bisection.CountLeading(_entries!.Value.Count, text, (text, index) => RestOf(index).SequenceCompareTo(text) < 0);
 }

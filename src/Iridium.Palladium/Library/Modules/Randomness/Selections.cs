@@ -172,20 +172,10 @@ internal static class Selections
         : throw ProgramErrors.Value("Total of weights must be finite");
 
     /// <summary>Returns the first item whose cumulative weight is greater, or the last item.</summary>
-    private static int Find<T>(T sums, int count, Func<T, int, double> sumAt, double wanted)
-    {
-        int low = 0;
-        int high = count - 1;
-        while (low < high)
-        {
-            int middle = (low + high) / 2;
-            if (wanted < sumAt(sums, middle))
-                high = middle;
-            else
-                low = middle + 1;
-        }
-        return low;
-    }
+    private static int Find<T>(T sums, int count, Func<T, int, double> sumAt, double wanted) =>
+        Bisection.CountLeading(count - 1, (sums, sumAt, wanted), static (at, index) =>
+            !(at.wanted < at.sumAt(at.sums, index))
+        );
 
     /// <summary>Returns the length of a built-in sequence, or -1 for any other value.</summary>
     private static long CountOf(ref NativeCall call, Value sequence) =>
