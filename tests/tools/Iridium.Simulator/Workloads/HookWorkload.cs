@@ -11,12 +11,15 @@ internal sealed class HookWorkload(Simulation world, Clients clients) : Workload
     private const string Hook = "order.check";
 
     private static readonly ProgramId Rule = ProgramId.Create("kiosk", "rule");
-    private static readonly string[] Subjects = ["ada", "bob", "cy"];
+
+    /// <summary>Each is erased once. A second erasure would remove an ask that has slipped past the first.</summary>
+    private readonly string[] _subjects = ["ada", "bob", "cy"];
 
     private readonly List<Ask> _asks = [];
     private readonly List<(SimulatedNode Node, int Version, TimeSpan EndedAt)> _deploys = [];
     private readonly List<(string Subject, TimeSpan BeganAt)> _erasures = [];
     private int _lastEdition;
+    private int _lastBuyer;
 
     private sealed record Order(string Item);
 
@@ -100,7 +103,8 @@ internal sealed class HookWorkload(Simulation world, Clients clients) : Workload
 
     private async Task EraseAsync()
     {
-        string subject = Random.Pick(Subjects);
+        string subject = Random.Pick(_subjects);
+        _subjects[Array.IndexOf(_subjects, subject)] = $"buyer-{++_lastBuyer}";
         TimeSpan began = Now;
         await Clients.RepeatAsync(Rule.Name, $"the erasure of {subject}", node =>
             node.Client.ForTenant(Rule.Tenant).EraseSubjectAsync(subject)
@@ -111,7 +115,7 @@ internal sealed class HookWorkload(Simulation world, Clients clients) : Workload
     /// <returns>Null if the node has ended.</returns>
     private async Task<Ask?> AskAsync(SimulatedNode node)
     {
-        (string item, string subject, TimeSpan began) = (World.Items.Next(), Random.Pick(Subjects), Now);
+        (string item, string subject, TimeSpan began) = (World.Items.Next(), Random.Pick(_subjects), Now);
         var request = new HookRequest(new Order(item)) { Subject = subject, Timeout = Random.Between(0.05, 3) };
         HookResult<Answer> result;
         try
