@@ -68,7 +68,10 @@ internal sealed class MembershipChecks(Simulation world)
         // unknown member, and lets a process join only once, so it must start again.
         // So must the nodes that have joined through it, although they know each other.
         bool isStranded = !hadLease && !node.Gossip.IsKnownToHolders;
-        bool isExcused = node.Process.HasEnded || node.IsStopping || isUnwelcome || isStranded;
+        // A paused process renews nothing. If a firewall also refuses connections to it, nothing tells it from a crash.
+        bool looksEnded =
+            node.Process.IsPaused && _links.Keys.Any(one => one.IsRefusing && one.Ends.Contains(node.Alias));
+        bool isExcused = node.Process.HasEnded || looksEnded || node.IsStopping || isUnwelcome || isStranded;
         if (!AreFaultsSurvivable || isExcused || world.HasNodeCutOff)
             return;
         // When the end that stayed is lost too, both return, and the link can cost another. If it only loses its

@@ -179,13 +179,10 @@ internal sealed class SimulatedNode : ILogger
     /// </summary>
     public void ViolateInvariant()
     {
-        IActorRef[] activations =
-        [
-            .. ((ActorRefWithCell)_services.Routes.LocalNode).Children.OrderBy(
-                child => child.Path.Name,
-                StringComparer.Ordinal
-            ),
-        ];
+        // A node that has only just started has no NodeActor yet.
+        if (_services.Routes.LocalNode is not ActorRefWithCell parent)
+            return;
+        IActorRef[] activations = [.. parent.Children.OrderBy(child => child.Path.Name, StringComparer.Ordinal)];
         if (activations.Length == 0)
             return;
         IActorRef victim = _world.Random.Pick(activations);
