@@ -64,11 +64,12 @@ internal sealed class HookWorkload(Simulation world, Clients clients) : Workload
         });
 
         List<LoggedEvent> logged = await Clients.RetryAsync(Rule.Name, "the list of asks", node =>
-            node.Client.ForTenant(Rule.Tenant).ListEventsAsync().ToListAsync().AsTask()
+            node.Client.ForTenant(Rule.Tenant).ListEventsAsync(new() { Type = $"hook.{Hook}" }).ToListAsync().AsTask()
         );
+        HashSet<string?> items = [.. logged.Select(one => one.Data?.GetProperty("item").GetString())];
         foreach (Ask ask in _asks.Where(IsErased))
             Check(
-                !logged.Exists(one => $"{one.Data}".Contains($"\"{ask.Item}\"", StringComparison.Ordinal)),
+                !items.Contains(ask.Item),
                 Rule,
                 $"An ask does not outlive the erasure of its subject, but {ask.Item} of {ask.Subject} is logged."
             );
