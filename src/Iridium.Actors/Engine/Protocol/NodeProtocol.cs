@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Akka.Event;
 
 namespace Iridium.Actors.Engine.Protocol;
 
@@ -66,4 +67,5 @@ internal sealed record RecentActivity(NodeActivity Activity) : IResponse;
 internal sealed record Drain : INodeRequest;
 
 /// <summary>A VmActor tells those who address it directly that it no longer runs the program.</summary>
-internal sealed record Deactivated(ProgramId Program) : IIridiumMessage;
+/// <remarks>Their node may have left, and then nobody needs to know.</remarks>
+internal sealed record Deactivated(ProgramId Program) : IIridiumMessage, IDeadLetterSuppression;
