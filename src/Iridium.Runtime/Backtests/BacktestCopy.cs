@@ -5,6 +5,7 @@ using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Deployments;
 using Iridium.Runtime.Events;
 using Iridium.Runtime.Execution;
+using Iridium.Runtime.Hooks;
 using Iridium.Runtime.Protocol;
 using Iridium.Vm.Values;
 
@@ -193,6 +194,8 @@ internal sealed class BacktestCopy(BacktestCluster cluster, SubjectTrace subject
         string text = _program.Current.Describe(result);
         if (text == "None")
             return result;
+        if (result.CalculateSize() > AskOutcome.MaxAnswerBytes)
+            return AskOutcome.TooLarge;
         byte[] value = result.Value.ToByteArray();
         var key = new Guid(XxHash128.Hash([.. Encoding.UTF8.GetBytes(type), .. value]));
         if (subject.Today.TryGetValue(key, out HostResultData? rejection))
@@ -348,7 +351,9 @@ internal sealed class BacktestCopy(BacktestCluster cluster, SubjectTrace subject
         var failure = new DraftFailure(Excerpt.Of(result.Type), location, error, IsPlain, excuse) { Program = Name };
         if (!subject.Failures.Exists(known => (known.Cause.Type, known.Description.Location) == (cause.Type, location)))
             _uncommittedFailures.Add(subject.Failures.Count);
-        subject.Failures.Add(new TracedFailure(cluster.Now, trigger, cause, failure));
+        subject.Failures.Add(
+            new TracedFailure(cluster.Now, trigger, cause, failure) { IsAsk = _program.Context.IsAsk }
+        );
         cluster.Hold(sizeof(char) * (result.Message.Length + result.Traceback.Length));
         cluster.Note(subject, BacktestStepKind.Failure, $"{location}  {error}".TrimStart());
         if (result.FailureKind == FailureKind.Limit && !cluster.HasSpareFuel)

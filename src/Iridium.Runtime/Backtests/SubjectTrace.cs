@@ -20,6 +20,8 @@ internal sealed record TracedEffect(
 /// <param name="Trigger">Identifies its event in both versions; empty for a timer or a background task.</param>
 internal sealed record TracedFailure(DateTimeOffset At, string Trigger, Failed Cause, DraftFailure Description)
 {
+    public bool IsAsk { get; init; }
+
     public bool IsAhead => Description.Excuse == Excuse.Ahead;
 }
 

@@ -95,11 +95,12 @@ internal sealed class VersionComparison(
             // the draft may set more of them.
             if (match >= 0 && failure.Trigger.Length > 0)
                 candidates.RemoveAt(match);
+            // Without a deployment, an ask gets no opinion. A failure instead can stop the application's request.
             Excuse? excuse =
                 failure.IsAhead ? Excuse.Ahead
-                : was is null ? Excuse.FirstVersion
+                : was is null && !failure.IsAsk ? Excuse.FirstVersion
                 : match >= 0 ? Excuse.FailsAlready
-                : failure.At > was.StoppedAt ? Excuse.CurrentUnknown
+                : failure.At > was?.StoppedAt ? Excuse.CurrentUnknown
                 : failure.At > now.StoppedAt && !failure.Description.IsPlain ? Excuse.IncompleteHistory
                 : outages[failure.Description.Program].Any(at => at <= failure.At) ? Excuse.PastOutage
                 : failure.Description.Excuse;

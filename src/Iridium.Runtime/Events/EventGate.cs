@@ -323,7 +323,7 @@ internal sealed class EventGate(
         static string Describe(string type, Mismatch mismatch) =>
             EventNames.IsAsk(type)
                 ? "The request differs from the one that this version was written for, so the hook did not start: "
-                    + $"{mismatch.Describe("request")}. Deploy a version that fits the request."
+                    + $"{mismatch.Describe("request")}. Correct the request, or deploy a version that fits it."
                 : $"'{type}' differs from the event that this version was written for, so its handler did not start: "
                     + $"{mismatch.Describe("event.data")}. Retry the run on a version that fits the event, or "
                     + "dismiss it.";

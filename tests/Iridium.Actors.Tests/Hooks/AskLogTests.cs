@@ -180,13 +180,18 @@ public sealed class AskLogTests : HookTest
     }
 
     [Theory]
-    [InlineData("return False", "the answer must be")]
-    [InlineData("[notify][0]('x')", "which is not read-only")]
-    public async Task A_failure_that_only_the_draft_has_rejects_the_deploy(string body, string reason)
+    [InlineData("return False", "the answer must be", false)]
+    [InlineData("return False", "the answer must be", true)]
+    [InlineData("[notify][0]('x')", "which is not read-only", false)]
+    [InlineData("return Refusal(reason='x' * 2_000_000)", "an answer can have", false)]
+    [InlineData("raise ValueError('a slip')", "a slip", true)]
+    public async Task A_failure_that_only_the_draft_has_rejects_the_deploy(string body, string reason, bool isFirst)
     {
-        await DeployAsync(Notice);
+        if (!isFirst)
+            await DeployAsync(Notice);
         await AskAsync();
-        await RunsAsync(1);
+        await Until(async () => await EventsAsync() is [_]);
+        await RunsAsync(isFirst ? 0 : 1);
 
         var rejected = await Assert.ThrowsAsync<DeploymentRejectedException>(() => DeployAsync(Rule(body)));
 
