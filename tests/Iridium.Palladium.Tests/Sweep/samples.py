@@ -555,7 +555,7 @@ ALWAYS_RAISE = {
     "exit", "quit", "__import__", "_delete_name", "help", "breakpoint",
     "GenericAlias.__instancecheck__", "GenericAlias.__subclasscheck__", "memoryview.__delitem__",
     # Outside `iridium test`, where it only calls Python code.
-    "iridium.testing.advance", "iridium.testing.click", "iridium.testing.deliver", "iridium.testing.failures",
+    "iridium.testing.advance", "iridium.testing.ask", "iridium.testing.click", "iridium.testing.deliver", "iridium.testing.failures",
     "iridium.testing.report_nearly_full", "iridium.testing.set_settings", "iridium.testing.set_state",
     # The compiler replaces the calls that work.
     "iridium.setting",
