@@ -130,15 +130,17 @@ public sealed class EventTimerTests : EventTest
         await NotesAsync("thanks");
     }
 
-    [Fact]
-    public async Task A_failed_event_that_starts_anew_still_precedes_the_timers_that_it_has_held()
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_failed_event_that_starts_anew_still_precedes_the_timers_that_it_has_held(bool followsMissed)
     {
         FakeTimeProvider time = await RestartWithClockAsync();
         await DeployAsync("app", Invoice("1 / 0"));
         await PublishAsync("set");
+        if (followsMissed)
+            await PublishAsync("view");
         await PublishAsync("pay");
         await RunsAsync(RunStatus.Failed, 1);
-        await ForceAsync(Invoice("wait()"));
+        await ForceAsync($"{Invoice("wait()")}@on('view', per='subject')\ndef view(event): pass");
         Released.SetResult();
         time.Advance(TimeSpan.FromHours(2));
 

@@ -338,6 +338,8 @@ internal sealed class Redeliveries(SqlDatabase database)
                     Position = delivery.KeepsPlace ? delivery.Replaced!.NextPosition - 1 : null,
                     IsRedelivered = delivery.Replaced is not null,
                 };
+                if (delivery.KeepsPlace)
+                    InboxTable.Backdate(transaction, routed, delivery.Route.Target);
                 EventRouter.Rename(transaction, routed, delivery);
                 EventRouter.Add(transaction, routed, delivery.Route, logged.Routing);
             }
