@@ -43,6 +43,29 @@ public sealed class InboxMachineTests : IInboxHost
     }
 
     [Fact]
+    public void A_row_whose_handlers_another_node_has_chosen_ends_its_page()
+    {
+        InboxPage page = PageOf(1, 7, 8);
+        Open(page with { Rows = [page.Rows[0] with { Routing = page.Rows[0].Routing + 1 }, page.Rows[1]] });
+
+        _machine.OnAnswer(Ticket, new Accepted());
+
+        Expect("send 7", "read app/a from 0");
+    }
+
+    [Fact]
+    public void After_a_choice_the_earlier_events_of_its_page_are_read_again()
+    {
+        Open(PageOf(2, 7, 8));
+        _machine.OnAnswer(Ticket, new Accepted());
+        _machine.OnAnswer(Ticket, new OnOtherVersion(1));
+
+        _machine.OnWritten(Ticket, _change!, isApplied: true);
+
+        Expect("send 7", "send 8", "Choose", "read app/a from 7");
+    }
+
+    [Fact]
     public void The_first_published_event_of_a_deployment_needs_no_read()
     {
         _machine.OnPublished(PageOf(1, 7));

@@ -160,6 +160,9 @@ internal sealed class InboxMachine(IInboxHost host)
         switch (change)
         {
             case InboxChange.Choose choice:
+                // Another node may have given an earlier event of this page further handlers of the instance's version.
+                if (_starts.TryGetValue(queue.Target, out Start start) && delivery.Index > 0)
+                    _starts[queue.Target] = start with { Position = delivery.Page!.Rows[0].Position };
                 delivery.ChosenEvent = isApplied ? choice.Row.Event : null;
                 delivery.HasProgressed = true;
                 Repeat(delivery);
@@ -270,6 +273,9 @@ internal sealed class InboxMachine(IInboxHost host)
         // The commit that accepts an event or a call has deleted its row.
         if (row.Kind is not (InboxKind.Event or InboxKind.Call) || refusal is not null)
             host.Write(delivery.Queue, new InboxChange.Complete(row) { Refusal = refusal });
+        // Only another node can have chosen this event's handlers, and the page lacks those that it has added.
+        else if (row.Kind == InboxKind.Event && row.Routing != delivery.Page!.Subscriber!.Routing)
+            Repeat(delivery);
         else if (delivery.Index < delivery.Page!.Rows.Count)
             SendNext(delivery);
         else if (delivery.IsLarge || delivery.Index == InboxTable.PageRows)
