@@ -16,7 +16,7 @@ public sealed class AskTests : HookTest
         await DeployAsync(Notice, "notice");
         await DeployAsync(Rule("return {'reason': 'Closed.', 'code': 1}"), "closed");
         await DeployAsync(Rule("return None"), "easy");
-        await DeployAsync(Rule("return 1 / 0"), "broken");
+        await Client.DeployAsync("broken", SourceOf(Rule("return 1 / 0")), new() { AllowFailures = true });
 
         HookResult<Refusal> result = await AskAsync();
 

@@ -29,7 +29,8 @@ public sealed class Hooks
         Assert.Equal((409, 200), (await StatusAsync("cake"), await StatusAsync("tea")));
         await acme.DeployAsync(
             "typo",
-            new ProgramSource("import iridium\n@iridium.hook('order.check')\ndef f(_): return False", "typo.py")
+            new ProgramSource("import iridium\n@iridium.hook('order.check')\ndef f(_): return False", "typo.py"),
+            new() { AllowFailures = true } // The backtest would reject it, once the asks above are in the log.
         );
         Assert.Equal(503, await StatusAsync("tea"));
 
