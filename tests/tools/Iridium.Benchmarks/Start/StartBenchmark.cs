@@ -115,12 +115,14 @@ internal sealed class StartBenchmark : IBenchmark
             );
     }
 
-    public static string Root()
-    {
-        DirectoryInfo? folder = new(AppContext.BaseDirectory);
-        while (folder is not null && !File.Exists(Path.Combine(folder.FullName, "Iridium.Actors.sln")))
-            folder = folder.Parent;
-        return folder?.FullName
-            ?? throw new InvalidOperationException("Run it from the repository: it starts scripts/iridium.");
-    }
+    /// <summary>Finds the repository. The build from the packages lies outside it, and starts inside it.</summary>
+    public static string Root() =>
+        RootAbove(AppContext.BaseDirectory)
+        ?? RootAbove(Environment.CurrentDirectory)
+        ?? throw new InvalidOperationException("Run it from the repository, whose files it needs.");
+
+    private static string? RootAbove(string? folder) =>
+        folder is null || File.Exists(Path.Combine(folder, "Iridium.Actors.sln"))
+            ? folder
+            : RootAbove(Path.GetDirectoryName(folder));
 }
