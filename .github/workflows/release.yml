@@ -34,7 +34,7 @@ jobs:
           worker=$RUNNER_TEMP/iridium-worker
           options=(-p:ContinuousIntegrationBuild=true "-p:RepositoryFilesUrl=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME")
           dotnet build -c Release "${options[@]}"
-          scripts/dev/native-worker src/Iridium.Node/bin/Release/net10.0 "$worker"
+          scripts/dev/native-worker src/Iridium.Node/bin/Release/net11.0 "$worker"
           dotnet pack --no-build -o "$RUNNER_TEMP/packages" "-p:NativeWorker=$worker" "${options[@]}"
           rm "$RUNNER_TEMP"/packages/iridium.[0-9]*
           dotnet restore src/Iridium.Node -p:PackPrecompiled=true -p:PublishReadyToRun=true
@@ -62,7 +62,7 @@ jobs:
           name: release
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - name: Push the packages and their symbols
         env:
           NUGET_API_KEY: ${{ secrets.NUGET_API_KEY }}

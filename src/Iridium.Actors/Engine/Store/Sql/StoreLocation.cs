@@ -150,7 +150,6 @@ internal sealed partial class StoreLocation(SqlDialect dialect, string target, s
         if (settings.Host.Contains(','))
             SetDefault("Target Session Attributes", "primary");
         settings.Enlist = false;
-        settings.Multiplexing = false;
         string server = settings.Host.Contains(':') ? settings.Host : $"{settings.Host}:{settings.Port}";
         return new StoreLocation(
             SqlDialect.PostgreSql,

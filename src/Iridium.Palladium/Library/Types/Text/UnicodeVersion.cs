@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Iridium.Palladium.Library;
 
-/// <summary>Python 3.13 uses Unicode 15.1 and .NET 10 uses 16.0. This class hides the differences.</summary>
+/// <summary>Python 3.13 uses Unicode 15.1 and .NET 11 uses 16.0. This class hides the differences.</summary>
 internal static class UnicodeVersion
 {
     /// <summary>The one character that changed its category.</summary>
