@@ -79,7 +79,7 @@ internal sealed class IridiumAccess(IServiceProvider services)
                 deadline.CancelAfter(_admission.Options.RequestTimeout);
                 var limit = new BodyLimit(maxBodyBytes);
                 ReadOnlyMemory<byte> body = await RequestBody.ReadAsync(context, ticket, limit, deadline.Token);
-                context.Request.Body = new MemoryStream(body.ToArray(), writable: false);
+                context.Request.Body = new ReadOnlyMemoryStream(body);
                 await serve();
             });
         }

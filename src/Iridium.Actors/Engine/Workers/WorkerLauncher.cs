@@ -10,7 +10,7 @@ namespace Iridium.Actors.Engine.Workers;
 /// <summary>Starts the processes of a node's workers. It is thread-safe.</summary>
 /// <remarks>
 /// Linux kills a worker when the thread that started it ends, so all are started by one thread that lives as long as
-/// the node. On Windows, that thread holds a job object for the same purpose.
+/// the node.
 /// </remarks>
 internal sealed class WorkerLauncher(string configuredPath, ILogger? logger = null) : IDisposable
 {
@@ -32,7 +32,6 @@ internal sealed class WorkerLauncher(string configuredPath, ILogger? logger = nu
 
     private readonly BlockingCollection<Action> _starts = [];
     private Thread? _thread;
-    private WindowsJob? _job;
     private bool _hasTriedNative;
 
     /// <summary>The native worker's executable; null if there is none, or once it has failed its trial.</summary>
@@ -96,20 +95,12 @@ internal sealed class WorkerLauncher(string configuredPath, ILogger? logger = nu
     {
         foreach (Action start in _starts.GetConsumingEnumerable())
             start();
-        if (OperatingSystem.IsWindows())
-            _job?.Dispose();
     }
 
     private Process Start(WorkerSettings settings)
     {
         settings = settings with { IsNative = settings.IsNative && CanStartNative(settings) };
-        if (!OperatingSystem.IsWindows())
-            return Process.Start(Describe(settings))!;
-        _job ??= WindowsJob.Create();
-        // Until it is in the job, the worker has had no request, and so still ends when its input closes.
-        Process process = Process.Start(Describe(settings))!;
-        _job.Add(process);
-        return process;
+        return Process.Start(Describe(settings))!;
     }
 
     private bool CanStartNative(WorkerSettings settings)
@@ -133,6 +124,9 @@ internal sealed class WorkerLauncher(string configuredPath, ILogger? logger = nu
             CreateNoWindow = true,
             WorkingDirectory = AppContext.BaseDirectory,
         };
+        // A worker ends when its input closes, but one that hangs would not. On Linux, its confinement sees to that.
+        if (OperatingSystem.IsWindows())
+            start.KillOnParentExit = true;
         start.Environment.Clear();
         // A self-extracting application has unpacked itself there. Its worker gets neither HOME nor TEMP, and so would
         // look for the home of a user who may have none.

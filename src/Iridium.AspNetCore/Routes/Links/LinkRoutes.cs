@@ -111,7 +111,7 @@ internal sealed class LinkRoutes(IServiceProvider services)
     private static async Task<JsonArguments> ReadFormAsync(ApiRequest request)
     {
         HttpRequest http = request.Context.Request;
-        http.Body = new MemoryStream((await request.ReadBytesAsync(LimitOf(request))).ToArray());
+        http.Body = new ReadOnlyMemoryStream(await request.ReadBytesAsync(LimitOf(request)));
         try
         {
             // The body is in memory, and a file in it must not be copied to the disk.
