@@ -130,8 +130,12 @@ public static partial class IridiumWebExtensions
             endpoint.ShortCircuit();
         endpoint.Finally(built =>
         {
-            foreach (object policy in built.Metadata.Where(one => one is IAuthorizeData or ICorsMetadata).ToArray())
+            foreach (object policy in built.Metadata.Where(IsPolicy).ToArray())
                 built.Metadata.Remove(policy);
         });
+
+        // ASP.NET Core fails every request to a short-circuited endpoint that has any of these.
+        static bool IsPolicy(object metadata) =>
+            metadata is IAuthorizeData or AuthorizationPolicy or IAuthorizationRequirementData or ICorsMetadata;
     }
 }
