@@ -279,7 +279,9 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
                         RemoteCertificateValidationCallback = network.Validate,
                     },
                     AllowAutoRedirect = false,
-                    AutomaticDecompression = DecompressionMethods.All,
+                    // Not Zstandard, whose sender chooses the decoder's memory, which no limit of the node counts.
+                    AutomaticDecompression =
+                        DecompressionMethods.GZip | DecompressionMethods.Deflate | DecompressionMethods.Brotli,
                     // Cookies would leak between programs, and the system's proxy would look the name up again.
                     UseCookies = false,
                     UseProxy = false,
