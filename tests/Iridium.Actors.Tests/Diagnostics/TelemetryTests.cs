@@ -14,7 +14,7 @@ public sealed class TelemetryTests
         {
             ShouldListenTo = source => source.Name == "Iridium",
             Sample = (ref options) =>
-                options.Parent.TraceFlags == ActivityTraceFlags.Recorded
+                options.Parent.TraceFlags.HasFlag(ActivityTraceFlags.Recorded)
                     ? ActivitySamplingResult.AllDataAndRecorded
                     : ActivitySamplingResult.None,
         };
@@ -49,7 +49,7 @@ public sealed class TelemetryTests
             ShouldListenTo = source => source.Name == "Iridium",
             // Other tests run in this process, and must stay untraced.
             Sample = (ref options) =>
-                options.Parent.TraceFlags == ActivityTraceFlags.Recorded || options.Links?.Any() == true
+                options.Parent.TraceFlags.HasFlag(ActivityTraceFlags.Recorded) || options.Links?.Any() == true
                     ? ActivitySamplingResult.AllDataAndRecorded
                     : ActivitySamplingResult.None,
             ActivityStopped = spans.Enqueue,

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
 using Iridium.Actors;
@@ -102,17 +103,15 @@ public sealed class ConnectionTests : IAsyncLifetime
         using var socket = new TcpClient();
         await socket.ConnectAsync(IPEndPoint.Parse(Regex.Match(cluster, @"127\.0\.0\.1:\d+").Value));
         await using var tls = new SslStream(socket.GetStream(), false, (_, _, _, _) => true);
+        var bait = new SslClientAuthenticationOptions
+        {
+            TargetHost = "node1",
+            ClientCertificateContext = _forbidden.CreateBait(),
+        };
 
-        await tls.AuthenticateAsClientAsync(
-            new SslClientAuthenticationOptions
-            {
-                TargetHost = "node1",
-                ClientCertificateContext = _forbidden.CreateBait(),
-            }
-        );
-        // The node closes the connection when it has validated the certificate.
-        await Assert.ThrowsAnyAsync<IOException>(() =>
-            tls.ReadExactlyAsync(new byte[1]).AsTask().WaitAsync(Daemon.Patience)
+        // The node ends the handshake when it has validated the certificate.
+        await Assert.ThrowsAsync<AuthenticationException>(() =>
+            tls.AuthenticateAsClientAsync(bait).WaitAsync(Daemon.Patience)
         );
 
         Assert.Empty(await StopRecordingAsync());
