@@ -219,14 +219,16 @@ internal sealed record Setting(
             ("Url", JsonValueKind.String) => FitUrl(item.GetString()!),
             ("ZoneInfo", JsonValueKind.String) when RegionZone.Find(item.GetString()!) is { } zone => Quote(zone.Key),
             // A TimeOnly and Python's str() both write the seconds.
+            // .NET reads 24:00 as 00:00, and Python has no such time.
             ("time", JsonValueKind.String)
-                when TimeOnly.TryParseExact(
-                    item.GetString(),
-                    ["H:mm", "H:mm':00'"],
-                    CultureInfo.InvariantCulture,
-                    DateTimeStyles.None,
-                    out TimeOnly time
-                ) => Quote(time.ToString("HH:mm", CultureInfo.InvariantCulture)),
+                when item.GetString() is not ['2', '4', ..]
+                    && TimeOnly.TryParseExact(
+                        item.GetString(),
+                        ["H:mm", "H:mm':00'"],
+                        CultureInfo.InvariantCulture,
+                        DateTimeStyles.None,
+                        out TimeOnly time
+                    ) => Quote(time.ToString("HH:mm", CultureInfo.InvariantCulture)),
             _ => null,
         };
 
