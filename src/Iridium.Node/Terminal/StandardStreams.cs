@@ -8,7 +8,7 @@ namespace Iridium.Node.Terminal;
 
 /// <summary>
 /// Standard streams with Unix behavior. .NET's own ignore a broken pipe (<c>iridium … | head -1</c> would run forever),
-/// and mistake a runtime pipe for a stream that was closed (<c>iridium &lt;&amp;-</c> would wait forever).
+/// and mistake one of the runtime's descriptors for a stream that was closed (<c>iridium &gt;&amp;-</c>).
 /// </summary>
 internal static class StandardStreams
 {
@@ -88,23 +88,18 @@ internal static class StandardStreams
     }
 
     /// <summary>
-    /// Returns whether a descriptor was closed at startup. The runtime then reuses its number for a pipe with both ends
-    /// in this process.
+    /// Returns whether a descriptor was closed at startup. The runtime then reuses its number, with the flag
+    /// <c>O_CLOEXEC</c>, which an inherited descriptor cannot have.
     /// </summary>
     private static bool IsClosed(int descriptor)
     {
+        const int CloseOnExec = 0x80000;
         if (!OperatingSystem.IsLinux())
             return false;
         try
         {
-            string? pipe = TargetOf(descriptor);
-            if (pipe is null)
-                return true;
-            return pipe.Contains("pipe:[", StringComparison.Ordinal)
-                && Directory
-                    .EnumerateFiles("/proc/self/fd")
-                    .Select(file => int.Parse(Path.GetFileName(file)))
-                    .Any(other => TargetOf(other) == pipe && IsWritten(other) != IsWritten(descriptor));
+            string flags = File.ReadLines($"/proc/self/fdinfo/{descriptor}").First(line => line.StartsWith("flags:"));
+            return (Convert.ToInt32(flags["flags:".Length..].Trim(), fromBase: 8) & CloseOnExec) != 0;
         }
         catch (IOException)
         {
@@ -128,15 +123,6 @@ internal static class StandardStreams
         {
             return false;
         }
-    }
-
-    private static string? TargetOf(int descriptor) => new FileInfo($"/proc/self/fd/{descriptor}").LinkTarget;
-
-    /// <summary>Returns whether a descriptor is open for writing, from the lowest bit of its octal flags.</summary>
-    private static bool IsWritten(int descriptor)
-    {
-        string flags = File.ReadLines($"/proc/self/fdinfo/{descriptor}").First(line => line.StartsWith("flags:"));
-        return (flags[^1] & 1) != 0;
     }
 
     /// <summary>Writes directly to an inherited file descriptor, which other processes may share.</summary>

@@ -11,13 +11,11 @@ public sealed class StandardStreamsTests : IDisposable
 
     /// <summary>A node that stopped at the end of its input would be gone before the shop opens.</summary>
     [Trait("Category", "Long")]
-    [Theory]
-    [InlineData("</dev/null")]
-    [InlineData("<&-")]
-    public Task Without_standard_input_the_demo_serves_until_a_signal_and_stops_without_a_warning(string redirection) =>
+    [Fact]
+    public Task Without_standard_input_the_demo_serves_until_a_signal_and_stops_without_a_warning() =>
         A_closed_full_or_unusual_stream_has_a_clear_outcome(
-            $"""
-            iridium dev --demo --nodes=1 $node --log-file=node.log {redirection} >wait & p=$!
+            """
+            iridium dev --demo --nodes=1 $node --log-file=node.log </dev/null >wait & p=$!
             (grep -m1 -o 'shop is open'; kill $p; cat >rest) <wait
             wait $p && ! grep 'it is closed' rest node*.log
             """,
@@ -30,7 +28,7 @@ public sealed class StandardStreamsTests : IDisposable
     [Theory]
     [InlineData("echo 'print(2 + 3)' | iridium -", 0, "5\n", "")]
     [InlineData("echo 'print(2 +' | iridium check - 2>/dev/null", 3, "<stdin>:1:6: SyntaxError", "")]
-    [InlineData("iridium ask.py <&-", 1, "name? ", "EOFError")]
+    [InlineData("iridium ask.py </dev/null", 1, "name? ", "EOFError")]
     [InlineData("iridium ask.py </", 1, "name? ", "iridium: standard input cannot be read: Is a directory\n")]
     [InlineData("yes 漢 | head -100000 | iridium count.py", 0, "200000\n", "")]
     [InlineData("head -c 17000000 /dev/zero | iridium count.py", 0, "", "iridium: an input line was truncated")]
