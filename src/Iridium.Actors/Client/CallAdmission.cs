@@ -148,8 +148,11 @@ internal sealed class CallAdmission(string name, ClientContext context)
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
         try
         {
-            using var permit = await SemaphorePermit.TakeAsync(backlog.Order, deadline.Token).ConfigureAwait(false);
-            // The deadline ends only the waits for the store and for permits, and not that for the node's start.
+            // The deadline ends only the waits for earlier calls, the store and permits. A call that has room is sent
+            // even if its deadline has passed, as on a busy core, because no limit would explain its rejection.
+            using SemaphorePermit turn = backlog.Order.Wait(0, CancellationToken.None)
+                ? new(backlog.Order)
+                : await SemaphorePermit.TakeAsync(backlog.Order, deadline.Token).ConfigureAwait(false);
             NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
 
             // An unnamed script must not depend on the store.
@@ -305,8 +308,10 @@ internal sealed class CallAdmission(string name, ClientContext context)
         public IDisposable? TryAcquire(int permits) =>
             _limiter.AttemptAcquire(Math.Min(permits, _count)) is { IsAcquired: true } lease ? lease : null;
 
-        public ValueTask<RateLimitLease> AcquireAsync(int permits, CancellationToken cancellationToken) =>
-            _limiter.AcquireAsync(Math.Min(permits, _count), cancellationToken);
+        /// <param name="deadline">It ends a wait, and does not refuse permits that are free.</param>
+        public async ValueTask<IDisposable> AcquireAsync(int permits, CancellationToken deadline) =>
+            TryAcquire(permits)
+            ?? await _limiter.AcquireAsync(Math.Min(permits, _count), deadline).ConfigureAwait(false);
     }
 
     private sealed class Leases(params IDisposable[] leases) : IDisposable

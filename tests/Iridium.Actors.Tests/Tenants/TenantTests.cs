@@ -1,5 +1,8 @@
+using Iridium.Actors.Engine.Node;
 using Iridium.Actors.Engine.Routing;
 using Iridium.Palladium;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 
 namespace Iridium.Actors.Tests.Tenants;
 
@@ -246,6 +249,34 @@ public sealed class TenantTests : IDisposable
         );
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(10)]
+    public async Task A_call_that_has_room_is_sent_although_its_timeout_passes_before_it_is_admitted(int burst)
+    {
+        await using TestNode node = await TestNode.StartAsync(
+            _store.Location,
+            configure: options => (options.Limits.MaxPendingCalls, options.Limits.MaxQueuedCalls) = (16, 1),
+            build: iridium =>
+                iridium.Services.AddSingleton(provider => new NodeAccessor(
+                    provider.GetRequiredService<IOptions<IridiumOptions>>().Value,
+                    new NodeEnvironment(new StallingClock(), Random.Shared)
+                ))
+        );
+        const string Source = "import time\ndef block(): time.sleep(86400)\ndef ping(): return 1";
+        ProgramHandle[] blocked = [await node.DeployAsync("first", Source), await node.DeployAsync("second", Source)];
+        foreach (ProgramHandle program in blocked)
+            await program.SendAsync("block", []);
+        // A burst takes the shared permits, which leaves the reserve to the other program.
+        var patient = new CallOptions { Timeout = Timeout.InfiniteTimeSpan };
+        for (int call = 0; call < burst; call++)
+            _ = blocked[0].CallAsync<int>("ping", [], patient);
+
+        var late = new CallOptions { Timeout = StallingClock.Stall };
+        for (int call = 0; call < 2; call++)
+            await Assert.ThrowsAsync<CallTimeoutException>(() => blocked[1].CallAsync<int>("ping", [], late));
+    }
+
     [Fact]
     public async Task A_burst_of_calls_to_one_blocked_program_leaves_room_for_calls_to_others()
     {
@@ -404,5 +435,18 @@ public sealed class TenantTests : IDisposable
         await scripts[0].TerminateAsync();
         await TestNode.Until(() => node.Services.Memory.Programs == 1);
         await node.SpawnAsync("pass");
+    }
+
+    /// <summary>Fires a short timer before its creator continues, as if that thread had lost its core.</summary>
+    private sealed class StallingClock : TimeProvider
+    {
+        public static readonly TimeSpan Stall = TimeSpan.FromMilliseconds(7);
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            if (dueTime == Stall && state is CancellationTokenSource)
+                callback(state);
+            return base.CreateTimer(callback, state, dueTime, period);
+        }
     }
 }
