@@ -296,7 +296,9 @@ internal static class OverviewPage
         Html recent = $"in the last 5 minutes";
         Html start = $"5 min ago";
         double slow = Percentile(all, 0.95);
-        Html median = $"{(slow > 0 ? Format($"median {Percentile(all, 0.5):#,0.#} ms") : "no calls")} {recent}";
+        // The count of calls includes those of events and timers, which have no client whose wait could be measured.
+        string typical = slow > 0 ? Format($"median {Percentile(all, 0.5):#,0.#} ms") : "no client called";
+        Html median = $"{typical} {recent}";
         double[] latencies = [.. intervals.Select(parts => Percentile(parts, 0.95))];
         return
         [
