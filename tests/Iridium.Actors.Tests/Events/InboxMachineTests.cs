@@ -16,7 +16,7 @@ public sealed class InboxMachineTests : IInboxHost
     long IInboxHost.Generation => 0;
 
     [Fact]
-    public void Events_are_sent_one_at_a_time_and_the_next_read_starts_at_the_last()
+    public void Events_are_sent_one_at_a_time_and_the_next_read_starts_at_their_page()
     {
         Open(PageOf(1, 7, 8));
         Expect("send 7");
@@ -26,7 +26,7 @@ public sealed class InboxMachineTests : IInboxHost
 
         _machine.OnAnswer(Ticket, new Accepted());
 
-        Expect("read app/a from 8");
+        Expect("read app/a from 7");
     }
 
     [Fact]

@@ -160,9 +160,6 @@ internal sealed class InboxMachine(IInboxHost host)
         switch (change)
         {
             case InboxChange.Choose choice:
-                // Another node may have given an earlier event of this page further handlers of the instance's version.
-                if (_starts.TryGetValue(queue.Target, out Start start) && delivery.Index > 0)
-                    _starts[queue.Target] = start with { Position = delivery.Page!.Rows[0].Position };
                 delivery.ChosenEvent = isApplied ? choice.Row.Event : null;
                 delivery.HasProgressed = true;
                 Repeat(delivery);
@@ -250,7 +247,9 @@ internal sealed class InboxMachine(IInboxHost host)
         {
             if (_starts.Count >= MaxStarts)
                 _starts.Clear();
-            _starts[row.Target] = delivery.Start with { Version = page.Subscriber.Version, Position = row.Position };
+            // Not this row: another node may have given an earlier event of the page further handlers since its read.
+            long position = page.Rows[0].Position;
+            _starts[row.Target] = delivery.Start with { Version = page.Subscriber.Version, Position = position };
         }
         if (row.Payload is not null)
             host.Send(queue, row, page);
