@@ -150,6 +150,33 @@ public sealed class EventTimerTests : EventTest
     }
 
     [Theory]
+    [InlineData(", per='subject'", ", per='subject'")]
+    [InlineData("", "")]
+    [InlineData("", ", per='subject'")]
+    public async Task A_deploy_after_a_redelivery_lets_no_held_timer_pass_the_failed_event(string before, string after)
+    {
+        FakeTimeProvider time = await RestartWithClockAsync();
+        IDeploymentHandle app = Client.GetDeploymentHandle("app");
+        await DeployAsync("app", Invoice("1 / 0"));
+        await PublishAsync("set");
+        await PublishAsync("view");
+        await PublishAsync("pay");
+        await RunsAsync(RunStatus.Failed, 1);
+        await ForceAsync(SourceWith(before));
+        time.Advance(TimeSpan.FromHours(2));
+        await app.SetStateAsync(DeploymentState.Paused);
+        await StartAnewAsync();
+        await RunsAsync(RunStatus.Queued, 2);
+        await ForceAsync($"{SourceWith(after)}@on('other')\ndef other(event): pass");
+
+        await app.SetStateAsync(DeploymentState.Active);
+
+        await NotesAsync("thanks");
+
+        static string SourceWith(string form) => $"{Invoice("pass")}@on('view'{form})\ndef view(event): pass\n";
+    }
+
+    [Theory]
     [InlineData("send(ring, after=3600)", "def")]
     [InlineData("send(ring, after=3600)", "async def")]
     [InlineData("send(instance('app', 'other').ring, after=3600)", "def")]

@@ -124,8 +124,8 @@ internal sealed class EventRouter(SqlDatabase database)
             INSERT INTO iridium_inbox (tenant, key, kind, target, state, due_at, function, deployment, event, run,
                 position, published_at, is_serial, routing, pinned_version, is_redelivered, subject_target)
             SELECT tenant, {route.IdempotencyKey}, 'event', program, 'due', {Db.NowPlus(InboxTable.Grace)}, handler,
-                deployment, event, number, COALESCE({routed.Position}, number), started_at, {route.IsSerial},
-                {routing}, {(long?)routed.PinnedVersion}, {routed.IsRedelivered}, {subjectTarget}
+                deployment, event, number, COALESCE({routed.Position}, number), {routed.PublishedAt},
+                {route.IsSerial}, {routing}, {(long?)routed.PinnedVersion}, {routed.IsRedelivered}, {subjectTarget}
             FROM {run} ON CONFLICT DO NOTHING RETURNING number, position, event, published_at
             """,
             row => new QueuedEvent(
@@ -336,7 +336,7 @@ internal sealed class EventRouter(SqlDatabase database)
             wanted = Subscriber.Pin(wanted, ofInstance);
         List<Choice> chosen = Recipients.Choose(wanted, had, run => run.Status == RunStatus.Queued);
         long position = waiting.Min(one => one.Position);
-        var routed = new RoutedEvent(tenant, $"{row.Event}", logged, waiting[0].PublishedAt)
+        var routed = new RoutedEvent(tenant, $"{row.Event}", logged, waiting.Min(one => one.PublishedAt))
         {
             IsRedelivered = waiting.Exists(one => one.IsRedelivered),
         };

@@ -124,15 +124,23 @@ internal sealed class InboxTable(SqlDatabase database)
     }
 
     /// <summary>Gives the time of a failed event that returns to its place to the redelivered ones before it.</summary>
-    /// <remarks>A timer looks only at the first event, and would otherwise pass them all.</remarks>
+    /// <remarks>
+    /// A timer looks only at the first event, and would otherwise pass them all. After a deploy, that can be one for a
+    /// plain handler; see <see cref="InboxPage.Unrouted"/>.
+    /// </remarks>
     public static void Backdate(SqlTransaction transaction, RoutedEvent failed, string target)
     {
-        SqlText ahead = $"""
-            FROM iridium_inbox {Db.Index("iridium_inbox_target")}
-            WHERE tenant = {failed.Tenant} AND target = {target} AND kind = 'event'
-                AND position <= {failed.Position ?? long.MaxValue} AND published_at > {failed.PublishedAt}
-            """;
-        transaction.Add($"UPDATE iridium_inbox SET published_at = {failed.PublishedAt} WHERE {PageOf(ahead)}");
+        Update("iridium_inbox_target", $"target = {target} AND kind = 'event'");
+        Update("iridium_inbox_subject", $"subject_target = {target}");
+
+        void Update(string index, SqlText isOfInstance)
+        {
+            SqlText ahead = $"""
+                FROM iridium_inbox {Db.Index(index)} WHERE tenant = {failed.Tenant} AND {isOfInstance}
+                    AND position <= {failed.Position ?? long.MaxValue} AND published_at > {failed.PublishedAt}
+                """;
+            transaction.Add($"UPDATE iridium_inbox SET published_at = {failed.PublishedAt} WHERE {PageOf(ahead)}");
+        }
     }
 
     /// <summary>Makes an instance's first event due now.</summary>
