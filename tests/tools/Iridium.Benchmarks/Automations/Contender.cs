@@ -154,7 +154,9 @@ internal sealed class Contender(string name, string database, Receiver receiver,
 
     private static void Kill(Process server)
     {
-        server.Kill(entireProcessTree: true);
+        // Workers end with their node. Killing the tree takes .NET many seconds for hundreds of them, which a restart
+        // would count as the node's.
+        server.Kill();
         server.WaitForExit();
         server.Dispose();
     }
