@@ -1,3 +1,4 @@
+using Iridium.Actors.Engine.Store;
 using Microsoft.Extensions.Time.Testing;
 using static Iridium.Tests.TestNode;
 
@@ -130,14 +131,14 @@ public sealed class EventTimerTests : EventTest
         await NotesAsync("thanks");
     }
 
-    [Theory, InlineData(false), InlineData(true)]
-    public async Task A_failed_event_that_starts_anew_still_precedes_the_timers_that_it_has_held(bool followsMissed)
+    [Theory, InlineData(0), InlineData(1), InlineData(TransactionSize.PageRows + 1)]
+    public async Task A_failed_event_that_starts_anew_still_precedes_the_timers_that_it_has_held(int missedBefore)
     {
         FakeTimeProvider time = await RestartWithClockAsync();
         await DeployAsync("app", Invoice("1 / 0"));
         await PublishAsync("set");
-        if (followsMissed)
-            await PublishAsync("view");
+        IridiumEvent[] views = [.. Enumerable.Range(0, missedBefore).Select(_ => new IridiumEvent("view"))];
+        await Client.PublishAllAsync(views, receipts: [], CancellationToken.None);
         await PublishAsync("pay");
         await RunsAsync(RunStatus.Failed, 1);
         await ForceAsync($"{Invoice("wait()")}@on('view', per='subject')\ndef view(event): pass");

@@ -20,6 +20,9 @@ internal sealed record RoutedEvent(long Tenant, SqlText Number, StoredEvent Head
 
     /// <inheritdoc cref="EventMark.IsRedelivered"/>
     public bool IsRedelivered { get; init; }
+
+    /// <summary>Whether it has returned with its old time, so that the events before it can have later ones.</summary>
+    public bool KeepsTime { get; init; }
 }
 
 /// <summary>What the store has given a new row of the inbox.</summary>
@@ -46,7 +49,8 @@ internal sealed class EventRouter(SqlDatabase database)
         long Run,
         long Position,
         DateTimeOffset PublishedAt,
-        bool IsRedelivered
+        bool IsRedelivered,
+        bool KeepsTime
     );
 
     /// <summary>Selects the latest versions <c>d</c> that get events, which the disabled ones do not.</summary>
@@ -122,10 +126,11 @@ internal sealed class EventRouter(SqlDatabase database)
             $"""
             {with}
             INSERT INTO iridium_inbox (tenant, key, kind, target, state, due_at, function, deployment, event, run,
-                position, published_at, is_serial, routing, pinned_version, is_redelivered, subject_target)
+                position, published_at, keeps_time, is_serial, routing, pinned_version, is_redelivered, subject_target)
             SELECT tenant, {route.IdempotencyKey}, 'event', program, 'due', {Db.NowPlus(InboxTable.Grace)}, handler,
                 deployment, event, number, COALESCE({routed.Position}, number), {routed.PublishedAt},
-                {route.IsSerial}, {routing}, {(long?)routed.PinnedVersion}, {routed.IsRedelivered}, {subjectTarget}
+                {routed.KeepsTime}, {route.IsSerial}, {routing}, {(long?)routed.PinnedVersion}, {routed.IsRedelivered},
+                {subjectTarget}
             FROM {run} ON CONFLICT DO NOTHING RETURNING number, position, event, published_at
             """,
             row => new QueuedEvent(
@@ -277,7 +282,7 @@ internal sealed class EventRouter(SqlDatabase database)
         transaction.QueryAsync(
             $"""
             DELETE FROM iridium_inbox WHERE tenant = {tenant} AND key IN (SELECT call_key {runs})
-            RETURNING target, function, is_serial, key, run, position, published_at, is_redelivered
+            RETURNING target, function, is_serial, key, run, position, published_at, is_redelivered, keeps_time
             """,
             row => new Waiting(
                 new EventRoute(
@@ -289,7 +294,8 @@ internal sealed class EventRouter(SqlDatabase database)
                 row.Long("run"),
                 row.Long("position"),
                 row.Time("published_at"),
-                row.Bool("is_redelivered")
+                row.Bool("is_redelivered"),
+                row.Bool("keeps_time")
             )
         );
 
@@ -339,6 +345,7 @@ internal sealed class EventRouter(SqlDatabase database)
         var routed = new RoutedEvent(tenant, $"{row.Event}", logged, waiting.Min(one => one.PublishedAt))
         {
             IsRedelivered = waiting.Exists(one => one.IsRedelivered),
+            KeepsTime = waiting.Exists(one => one.KeepsTime),
         };
         chosen.ForEach(choice => Rename(transaction, routed, choice));
         List<Waiting> dropped = [.. waiting];
@@ -351,7 +358,7 @@ internal sealed class EventRouter(SqlDatabase database)
             dropped.Remove(same!);
             Queue(same?.Route ?? route, current.Routing, IsPinned(route) ? own.Version : null);
         }
-        foreach ((EventRoute route, long run, _, _, _) in dropped)
+        foreach ((EventRoute route, long run, _, _, _, _) in dropped)
         {
             Choice? heir = chosen.Find(choice => choice.Replaced?.Number == run);
             // Beside the run of a renamed handler, a skipped one under its old name would look like a lost event.

@@ -330,16 +330,16 @@ internal sealed class Redeliveries(SqlDatabase database)
         }
         foreach (ExaminedEvent logged in page)
         {
-            DateTimeOffset at = logged.Deliveries.Any(one => one.KeepsPlace) ? logged.PublishedAt : now;
+            bool keepsTime = logged.Deliveries.Any(one => one.KeepsPlace);
+            DateTimeOffset at = keepsTime ? logged.PublishedAt : now;
             foreach (Choice delivery in logged.Deliveries)
             {
                 var routed = new RoutedEvent(tenant, $"{logged.Number}", logged.Header, at)
                 {
                     Position = delivery.KeepsPlace ? delivery.Replaced!.NextPosition - 1 : null,
                     IsRedelivered = delivery.Replaced is not null,
+                    KeepsTime = keepsTime,
                 };
-                if (delivery.KeepsPlace)
-                    InboxTable.Backdate(transaction, routed, delivery.Route.Target);
                 EventRouter.Rename(transaction, routed, delivery);
                 EventRouter.Add(transaction, routed, delivery.Route, logged.Routing);
             }

@@ -59,9 +59,9 @@ internal static class Steps
                 yield return kept;
         }
 
-        bool isAfterTimer = state.Runs.Any(run =>
-            run.IsOfInstance && run.Timer?.Latest < delivery.Acknowledged.Earliest
-        );
+        // A timer that waits for a redelivered event also waits for those before it.
+        TimeSpan earliest = state.Waiting.SkipWhile(one => one != delivery).Min(one => one.Acknowledged.Earliest);
+        bool isAfterTimer = state.Runs.Any(run => run.IsOfInstance && run.Timer?.Latest < earliest);
         bool hasTurn = isFirst && !state.IsHeld && !isAfterTimer;
         bool mustGoOn = hasTurn && !MayBeBlocked(state, delivery);
         foreach (Handler handler in ordered.Take(logged.IsAmbiguous ? ordered.Length : 1))

@@ -285,16 +285,6 @@ internal sealed record Subject(Timing Timing, Release Deployed)
         // A failed serial event comes before the events and timers that it has held.
         string[] later = [.. Log.Select(one => one.Id).SkipWhile(id => id != logged.Id)];
         int place = Waiting.TakeWhile(one => !later.Contains(one.Event)).Count();
-        // So do the earlier events that are redelivered with it.
-        next = next with
-        {
-            Waiting = next.Waiting.Change(Waiting.Take(place).Contains, one =>
-                one with
-                {
-                    Acknowledged = one.Acknowledged.NotAfter(logged.Published),
-                }
-            ),
-        };
         return place == Waiting.Count
             ? next.Queue(logged.Id, [.. queued], logged.Published)
             : next.Queue(logged.Id, [.. ahead], logged.Published, place)

@@ -47,12 +47,7 @@ internal sealed record Release(int Version, Seq<Handler> Handlers, bool IsReject
 }
 
 /// <summary>The times between which something has happened, or will.</summary>
-internal readonly record struct Window(TimeSpan Earliest, TimeSpan Latest)
-{
-    /// <summary>Returns the window of whichever of two things happens first.</summary>
-    public Window NotAfter(Window other) =>
-        new(Earliest < other.Earliest ? Earliest : other.Earliest, Latest < other.Latest ? Latest : other.Latest);
-}
+internal readonly record struct Window(TimeSpan Earliest, TimeSpan Latest);
 
 /// <param name="Purposes">Those of the handlers that subscribe to its type.</param>
 internal sealed record Event(string Id, string Purposes, Act Act)

@@ -18,6 +18,7 @@ internal sealed record Scenario(string Name, Func<ScenarioRun, Task<string[]>> P
         .. UpgradeScenarios.All,
         .. RetryScenarios.All,
         .. EventScenarios.All,
+        .. OrderScenarios.All,
         .. OutageScenarios.All,
         .. ScaleScenarios.All,
         .. UpkeepScenarios.All,

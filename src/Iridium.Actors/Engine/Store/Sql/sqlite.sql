@@ -775,6 +775,7 @@ CREATE TABLE iridium_inbox (
     run INTEGER,
     position INTEGER,
     published_at TIMESTAMP,                 -- The instance's later timers wait for it.
+    keeps_time BOOLEAN NOT NULL DEFAULT FALSE, -- It has failed, and has returned with its old time.
     is_serial BOOLEAN NOT NULL DEFAULT FALSE,
     is_redelivered BOOLEAN NOT NULL DEFAULT FALSE, -- Its run takes the place of an earlier one.
     routing INTEGER,                        -- A hash of the handlers from which the function was chosen.
@@ -790,6 +791,8 @@ CREATE TABLE iridium_inbox (
 CREATE INDEX iridium_inbox_target ON iridium_inbox (tenant, target, kind, position, number);
 -- The events that a deploy can move from plain handlers to an instance, ahead of its later ones.
 CREATE INDEX iridium_inbox_subject ON iridium_inbox (tenant, subject_target, position) WHERE subject_target IS NOT NULL;
+-- The events that can be older than those before them.
+CREATE INDEX iridium_inbox_kept ON iridium_inbox (tenant, target, position) WHERE keeps_time;
 -- The scheduler's poll for the rows that have become due since its previous one.
 CREATE INDEX iridium_inbox_due ON iridium_inbox (due_at) WHERE due_at IS NOT NULL;
 -- The due rows of one deployment, or a tenant's notices, and the rows that a change to the tenant wakes.

@@ -98,6 +98,7 @@ internal sealed record InboxRow(ProgramId Target, string Key, InboxKind Kind, lo
     /// <summary>The number of the event in the log.</summary>
     public long Event { get; init; }
 
+    /// <summary>The earliest time of this event and of those behind it. Later timers wait for it.</summary>
     public DateTimeOffset PublishedAt { get; init; }
 
     public bool IsSerial { get; init; }

@@ -123,26 +123,6 @@ internal sealed class InboxTable(SqlDatabase database)
         );
     }
 
-    /// <summary>Gives the time of a failed event that returns to its place to the redelivered ones before it.</summary>
-    /// <remarks>
-    /// A timer looks only at the first event, and would otherwise pass them all. After a deploy, that can be one for a
-    /// plain handler; see <see cref="InboxPage.Unrouted"/>.
-    /// </remarks>
-    public static void Backdate(SqlTransaction transaction, RoutedEvent failed, string target)
-    {
-        Update("iridium_inbox_target", $"target = {target} AND kind = 'event'");
-        Update("iridium_inbox_subject", $"subject_target = {target}");
-
-        void Update(string index, SqlText isOfInstance)
-        {
-            SqlText ahead = $"""
-                FROM iridium_inbox {Db.Index(index)} WHERE tenant = {failed.Tenant} AND {isOfInstance}
-                    AND position <= {failed.Position ?? long.MaxValue} AND published_at > {failed.PublishedAt}
-                """;
-            transaction.Add($"UPDATE iridium_inbox SET published_at = {failed.PublishedAt} WHERE {PageOf(ahead)}");
-        }
-    }
-
     /// <summary>Makes an instance's first event due now.</summary>
     public static void Wake(SqlTransaction transaction, ProgramId program, long from = 0)
     {
@@ -455,9 +435,16 @@ internal sealed class InboxTable(SqlDatabase database)
     public static SqlText Columns(int maxBytes)
     {
         SqlText ofEvent = $"FROM iridium_event e WHERE e.tenant = n.tenant AND e.number = n.event";
+        // A timer sees only the first row, and must wait for all of them. Few rows keep their time, so this reads few.
+        SqlText earliest = $"""
+            SELECT MIN(k.published_at) FROM iridium_inbox k {Db.Index("iridium_inbox_kept")}
+            WHERE k.tenant = n.tenant AND k.target = COALESCE(n.subject_target, n.target) AND k.keeps_time
+                AND k.position >= n.position AND k.published_at < n.published_at
+            """;
         return $"""
             n.key, n.kind, n.number, n.revision, n.state, n.attempts, n.function, n.call_number, n.position,
-                n.event, n.published_at, n.is_serial, n.is_redelivered, n.awaits, n.routing, n.pinned_version,
+                n.event, n.is_serial, n.is_redelivered, n.awaits, n.routing, n.pinned_version,
+                COALESCE(({earliest}), n.published_at) AS published_at,
                 (n.attempts > 0 AND n.due_at IS NOT NULL AND n.due_at > {Db.Now}) AS is_early,
                 CASE WHEN n.kind = 'event' THEN (SELECT e.data {ofEvent} AND length(e.data) <= {maxBytes})
                     WHEN length(n.arguments) <= {maxBytes} THEN n.arguments END AS payload
