@@ -40,6 +40,9 @@ internal sealed class CallReplay(ProgramRuntime copy, JournalRecord[] records, C
     /// <summary>The first failure of each function that had no caller.</summary>
     private readonly OrderedDictionary<string, TaskFailure> _taskFailures = [];
     private DateTimeOffset _now = StartOf(records);
+
+    /// <summary>Null until an event has come before an overdue timer. From then on, the journal has it.</summary>
+    private DateTimeOffset? _timerLimit;
     private int _position;
     private int _current = -1;
 
@@ -108,6 +111,7 @@ internal sealed class CallReplay(ProgramRuntime copy, JournalRecord[] records, C
                 _candidates[key].Enqueue(exchange);
             }
         }
+        copy.Journal.Clock.FindTimerLimit = () => _timerLimit;
         long maxFuel = copy.Execution.Fuel + MaxFuel;
         int end = baseline?._position ?? records.Length;
         for (_position = 0; _position < end && copy.Execution.Fuel < maxFuel; _position++)
@@ -118,6 +122,10 @@ internal sealed class CallReplay(ProgramRuntime copy, JournalRecord[] records, C
             DateTimeOffset? time = TimeOf(next is { ClockRead.Count: > 0 } ? next : record);
             if (time > _now)
                 _now = time.Value;
+            if (record.CallAccepted?.Event is { } mark && copy.NextWakeUp <= _now)
+                _timerLimit = DateTimeOffset.FromUnixTimeMilliseconds(mark.PublishedAt);
+            else if (_timerLimit is not null && record.ClockRead is { TimerLag: var lag })
+                _timerLimit = lag > 0 ? TimeOf(record) - TimeSpan.FromMicroseconds(lag) : null;
             if (record.CallAccepted is { Function.Length: > 0 } call)
                 Invoke(call);
             else if (record.HasTimerFired)
@@ -295,6 +303,7 @@ internal sealed class CallReplay(ProgramRuntime copy, JournalRecord[] records, C
         var invoke = new Invoke(call.Function, call.Arguments.ToByteArray(), CallMode.Call)
         {
             Cause = Causation.Of(call),
+            WasTimer = call.WasTimer,
             Event = call.Event is null
                 ? null
                 : new EventMark(Position: 0, IsSerial: false) { Signature = call.Event.Signature },

@@ -406,7 +406,7 @@ internal sealed class EventGate(
         if (call.Event is { } mark)
             return mark.Refusal.Length > 0 ? CallResult.Raised("RuntimeError", mark.Refusal) : null;
         // An upgrade can make a handler of a function whose call has been accepted.
-        return call.Sender != 0 && RefuseCall(call.Function) is { } refusal
+        return !call.IsInternal && RefuseCall(call.Function) is { } refusal
             ? CallResult.Failed(refusal.Kind, refusal.Message, call.Function)
             : null;
     }

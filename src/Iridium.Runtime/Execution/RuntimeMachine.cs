@@ -172,7 +172,7 @@ internal sealed class RuntimeMachine
                     : (call.Arguments.Memory, null);
             if (mismatch is not null)
                 return CallResult.Raised(EventGate.Mismatch, mismatch);
-            Calls!.Begin(call.Function, arguments, isInternal: call.Sender == 0);
+            Calls!.Begin(call.Function, arguments, call.IsInternal);
             IsRunning = true;
             return null;
         }

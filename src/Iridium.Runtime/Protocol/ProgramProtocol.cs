@@ -174,6 +174,9 @@ internal sealed record Invoke(string Function, byte[] Arguments, CallMode Mode) 
     /// <summary>Whether that call has failed under the program's own name. Then it also starts a successor.</summary>
     public bool IsOwn { get; init; }
 
+    /// <summary>Whether that call was the program's own timer, and so reaches the same functions as a timer.</summary>
+    public bool WasTimer { get; init; }
+
     /// <summary>For a converted call with an idempotency key: a hash of its JSON. Otherwise 0.</summary>
     public uint JsonHash { get; init; }
 
@@ -238,7 +241,7 @@ internal sealed record Invoke(string Function, byte[] Arguments, CallMode Mode) 
     public LinkUse? Link { get; init; }
 }
 
-/// <param name="Position">The event's position in the inbox. The call's arguments are that event.</param>
+/// <param name="Position">The instance has no event before this position in the inbox.</param>
 /// <param name="IsSerial">Whether the handler's next event waits for it, and all events wait after its failure.</param>
 internal sealed record EventMark(long Position, bool IsSerial)
 {

@@ -61,12 +61,13 @@ internal sealed record ProgramRun(long Key, RunCause Cause, DateTimeOffset Start
     public bool IsOpenFailure => Status == RunStatus.Failed && !IsObserved;
 
     /// <summary>Returns what <see cref="Call"/> keeps of a call.</summary>
-    public static Call Keep(Call call) =>
+    public static Call Keep(Call call, bool wasTimer) =>
         new()
         {
             Function = call.Function,
             Arguments = call.Arguments,
             Depth = call.Depth,
+            WasTimer = wasTimer,
         };
 
     /// <summary>Returns whether bytes from a worker or an archive are a result of <see cref="Keep"/>.</summary>
@@ -76,7 +77,7 @@ internal sealed record ProgramRun(long Key, RunCause Cause, DateTimeOffset Start
         try
         {
             Call call = Execution.Call.Parser.ParseFrom(bytes);
-            return call.Equals(Keep(call));
+            return call.Equals(Keep(call, call.WasTimer));
         }
         catch (InvalidProtocolBufferException)
         {

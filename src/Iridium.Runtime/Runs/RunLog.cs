@@ -73,7 +73,7 @@ internal sealed class RunLog(ProgramRuntime runtime)
             outputStart
         )
         {
-            Call = CanBeRedelivered(call) ? ProgramRun.Keep(call).ToByteArray() : null,
+            Call = CanBeRedelivered(call) ? ProgramRun.Keep(call, call.IsInternal).ToByteArray() : null,
             CallBytes = KeptBytes(call),
             HandlerRun = call.HandlerRun,
         };

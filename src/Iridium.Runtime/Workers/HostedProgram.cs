@@ -240,7 +240,9 @@ internal sealed class HostedProgram
                 _runtime.Respond(delivery, new Outdated());
                 break;
             case Invoke { Event: { } mark } call:
-                _runtime.Host.Events.Expect(new NextEvent(mark.PublishedAt, call.Function, call.IdempotencyKey!, mark));
+                // Its time frees no timer, because an earlier event may have been redelivered since its sender's read.
+                var first = new NextEvent(DateTimeOffset.UnixEpoch, call.Function, call.IdempotencyKey!, mark);
+                _runtime.Host.Events.Expect(first);
                 FireTimers(step);
                 _runtime.Requests.HandleEvent(delivery, now, catchUp: () => CatchUp(step));
                 break;

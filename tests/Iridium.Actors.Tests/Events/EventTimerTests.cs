@@ -150,6 +150,64 @@ public sealed class EventTimerTests : EventTest
         await NotesAsync("thanks");
     }
 
+    [Fact]
+    public async Task All_handlers_of_a_redelivered_event_keep_its_place_and_later_events_follow_the_held_timer()
+    {
+        FakeTimeProvider time = await RestartWithClockAsync();
+        await DeployAsync("app", SourceWith("1 / 0"));
+        await PublishAsync("set");
+        await PublishAsync("pay");
+        await RunsAsync(RunStatus.Failed, 2);
+        time.Advance(TimeSpan.FromHours(2));
+        await PublishAsync("view");
+        await ForceAsync(SourceWith("pass"));
+
+        await StartAnewAsync();
+
+        await NotesAsync("log", "pay", "ring", "view");
+
+        static string SourceWith(string first) =>
+            $"""
+                def ring(): note('ring')
+                @on('set', per='subject')
+                def arm(event): send(ring, after=3600)
+                @on('pay', per='subject')
+                def log(event): {first}; note('log')
+                @on('pay'{Serial})
+                def pay(event): {first}; note('pay')
+                @on('view', per='subject')
+                def view(event): note('view')
+                """;
+    }
+
+    [Fact]
+    public async Task A_plan_does_not_replay_a_timer_that_a_failed_event_has_held()
+    {
+        FakeTimeProvider time = await RestartWithClockAsync();
+        await DeployAsync("app", SourceWith("ring"));
+        await PublishAsync("set");
+        await PublishAsync("pay");
+        await RunsAsync(RunStatus.Failed, 1);
+        time.Advance(TimeSpan.FromHours(2));
+        await StartAnewAsync();
+        await RunsAsync(RunStatus.Retried, 1);
+        await RunsAsync(RunStatus.Failed, 1);
+
+        var draft = new ProgramSource(Prelude + SourceWith("chime"), "app.py");
+        DeploymentPlan plan = await Client.GetDeploymentHandle("app").PlanAsync(draft);
+
+        Assert.Equal((3, 0), (plan.ReplayedCalls, plan.ChangedCalls));
+
+        static string SourceWith(string sound) =>
+            $"""
+                def ring(): note('{sound}')
+                @on('set', per='subject')
+                def arm(event): send(ring, after=3600)
+                @on('pay'{Serial})
+                def pay(event): 1 / 0
+                """;
+    }
+
     [Theory]
     [InlineData(", per='subject'", ", per='subject'")]
     [InlineData("", "")]

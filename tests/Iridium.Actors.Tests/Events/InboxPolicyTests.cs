@@ -27,7 +27,7 @@ public sealed class InboxPolicyTests
             Routing = isCurrent ? subscriber.Routing : 1,
         };
 
-        Assert.Equal(expected, Assert.IsType<Invoke>(InboxPolicy.RequestOf(row, subscriber)).Function);
+        Assert.Equal(expected, Assert.IsType<Invoke>(InboxPolicy.RequestOf(row, new([row], subscriber))).Function);
     }
 
     [Fact]

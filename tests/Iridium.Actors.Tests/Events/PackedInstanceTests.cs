@@ -131,10 +131,7 @@ public sealed class PackedInstanceTests : EventTest
         await PackedAsync(1);
         Notes.Clear();
 
-        var copy = new PendingRequest(target, InboxPolicy.RequestOf(page.Rows[0], page.Subscriber))
-        {
-            FailsWhenBusy = true,
-        };
+        var copy = new PendingRequest(target, InboxPolicy.RequestOf(page.Rows[0], page)) { FailsWhenBusy = true };
         IResponse response = await Host.Services.Transmitter.SendAsync(copy, TimeSpan.FromSeconds(30), default);
 
         Assert.IsType<Busy>(response);

@@ -216,6 +216,38 @@ public sealed class RedeliveryTests : EventTest
         Assert.Equal(3, await Client.ListRunsAsync(new() { Subject = "a" }).CountAsync());
     }
 
+    [Theory, InlineData(""), InlineData(PerSubject)]
+    public async Task A_failed_timer_of_a_private_function_starts_anew_also_after_a_second_failure(string form)
+    {
+        string source =
+            "def _ring(text): note(text); note(str(1 // 0))\n"
+            + Handler("copy", form, "send(_ring, event.data, after=0.01)");
+        await DeployAsync("app", source);
+        await PublishAllAsync("x");
+        await RunsAsync(RunStatus.Failed, 1);
+        Assert.Equal(1, await RedeliverAsync(All with { Again = true }));
+        await RunsAsync(RunStatus.Failed, 1);
+        await DeployAsync("app", source.Replace("1 // 0", "1"));
+
+        Assert.Equal(1, await RedeliverAsync(All with { Again = true }));
+
+        await NotesAsync("x", "x", "x", "1");
+    }
+
+    [Fact]
+    public async Task A_redelivery_does_not_let_a_send_from_outside_reach_a_private_function()
+    {
+        await DeployAsync("crm", "def _take(): note('taken')");
+        await Client.GetProgram("crm").SendAsync("_take", []);
+        await RunsAsync(RunStatus.Failed, 1);
+
+        await Client.GetDeploymentHandle("crm").StartRedeliveryAsync(All with { Again = true });
+
+        await RunsAsync(RunStatus.Retried, 1);
+        await RunsAsync(RunStatus.Failed, 1);
+        Assert.Empty(Notes);
+    }
+
     [Theory, InlineData(false), InlineData(true)]
     public async Task An_erasure_removes_the_failed_sends_to_its_subject(bool isQueued)
     {

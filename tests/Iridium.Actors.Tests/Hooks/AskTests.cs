@@ -49,6 +49,18 @@ public sealed class AskTests : HookTest
         Assert.Empty(Calls);
     }
 
+    [Fact]
+    public async Task The_retry_of_a_failed_ask_says_that_it_needs_no_repair()
+    {
+        await DeployAsync(Rule("1 / 0"));
+        await AskAsync();
+        ProgramHandle failed = Client.GetProgram(new ProgramId(Client.Tenant, (await RunsAsync(1))[0].Program));
+
+        RetryRejectedException rejection = await Assert.ThrowsAsync<RetryRejectedException>(() => failed.RetryAsync());
+
+        Assert.Contains("needs no repair", rejection.Message);
+    }
+
     [Theory]
     [InlineData("time.sleep(1)", "check() answers a hook, so it cannot wait")]
     [InlineData("tell()\ndef tell(): notify('x')", "cannot call host.notify(), which is not read-only")]

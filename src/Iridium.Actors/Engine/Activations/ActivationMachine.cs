@@ -187,6 +187,8 @@ internal sealed class ActivationMachine
         }
         _passivator.NoteRequest(request);
         _planner.NoteRequest(request);
+        if (request.Body is Invoke { Event: not null })
+            _inbox.NoteEvent();
         if (_phase == Phase.Starting)
             _loader.NoteRequest(request);
         if (!_intake.TryAdd(requester, isStarting: _phase == Phase.Starting))

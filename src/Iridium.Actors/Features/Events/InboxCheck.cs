@@ -29,6 +29,9 @@ internal sealed class InboxCheck(CatalogRow row, StepInputs inputs, ActivationTi
             timers.ContinueAfter(TimeSpan.FromMilliseconds(_nextReadAt - host.Milliseconds));
     }
 
+    /// <summary>Ends the pause, because the event that has arrived may wait for a timer that needs a read.</summary>
+    public void NoteEvent() => _nextReadAt = long.MinValue;
+
     /// <param name="next">Null if the store could not be read.</param>
     public void Complete(NextEvent? next)
     {

@@ -330,13 +330,15 @@ internal sealed class Redeliveries(SqlDatabase database)
         }
         foreach (ExaminedEvent logged in page)
         {
-            bool keepsTime = logged.Deliveries.Any(one => one.KeepsPlace);
-            DateTimeOffset at = keepsTime ? logged.PublishedAt : now;
+            Choice? holder = logged.Deliveries.FirstOrDefault(one => one.KeepsPlace);
+            DateTimeOffset at = holder is null ? now : logged.PublishedAt;
             foreach (Choice delivery in logged.Deliveries)
             {
+                // At the end of the queue, another handler of that event would hold the timers behind all later events.
+                bool keepsTime = delivery.Route.Target == holder?.Route.Target;
                 var routed = new RoutedEvent(tenant, $"{logged.Number}", logged.Header, at)
                 {
-                    Position = delivery.KeepsPlace ? delivery.Replaced!.NextPosition - 1 : null,
+                    Position = keepsTime ? holder!.Replaced!.NextPosition - 1 : null,
                     IsRedelivered = delivery.Replaced is not null,
                     KeepsTime = keepsTime,
                 };

@@ -14,6 +14,8 @@ internal static class RetryRules
         string? obstacle = program switch
         {
             { Origin.Kind: not ProgramKind.Service } => "it is a one-shot program, and has no calls",
+            _ when program.Id.Key.StartsWith(EventNames.AskKeyPrefix, StringComparison.Ordinal) =>
+                "it was asked for a hook's answer, and its caller has been told of the failure, which needs no repair",
             { State.Status.IsFinal: true } when program.Id.Deployment != program.Origin.Deployment =>
                 "it has ended, and a child has no successor, so its failed calls and timers can only be dismissed",
             { State.Status.IsFinal: true } => "it has ended, so its failed runs can only be redelivered or dismissed",

@@ -61,7 +61,7 @@ internal static class RunCommands
         Option<bool> yes = ClientCommand.NewYesOption();
         return new ClientCommand(
             "redeliver",
-            "Deliver the logged events that a deployment has missed",
+            "Deliver the logged events that a deployment has missed, as --since, --subject or --event selects them",
             [deployment, since, subject, one, again, rate, dryRun, noWait, yes],
             RedeliverAsync
         );

@@ -137,6 +137,8 @@ internal sealed class RequestHandler(
                 );
             if (runtime.Upgrades.IsPending)
                 return host.Events.AwaitTurn("it is being upgraded");
+            if (FollowsTimer(call.Event!))
+                return host.Events.AwaitTurn("an earlier timer is about to fire");
             Call? current = runtime.IsInCall ? runtime.RunningCall : null;
             return host.Events.FindObstacle(call, current, isBusy: runtime.IsInCall || executor.WillRun);
         }
@@ -148,7 +150,7 @@ internal sealed class RequestHandler(
         if (host.Events.Starved is not var (delivery, since) || !executor.MayComplete || runtime.Upgrades.IsPending)
             return;
         var call = (Invoke)delivery.Request.Body;
-        if (!executor.Service.WouldBeginEvent(call.Event!.PublishedAt, since))
+        if (!executor.Service.WouldBeginEvent(call.Event!.PublishedAt, since) || FollowsTimer(call.Event))
             return;
         host.Events.Starved = null;
         if (host.Events.FindObstacle(call, current: null, isBusy: false) is not null)
@@ -216,7 +218,7 @@ internal sealed class RequestHandler(
         if (host.Ending.HasBegun)
             return new Busy("it is ending");
         if (
-            invoke.Event is null
+            invoke is { Event: null, WasTimer: false }
             && !runtime.Upgrades.IsPending
             && host.Events.RefuseCall(invoke.Function) is { } forged
         )
@@ -238,6 +240,7 @@ internal sealed class RequestHandler(
             Number = request.Number,
             Acknowledged = request.Acknowledged,
             IsFromNamedProgram = invoke.IsFromNamedProgram,
+            WasTimer = invoke.WasTimer,
             At = runtime.Now.ToUnixTimeMilliseconds(),
             Function = invoke.Function,
             Arguments = invoke.Arguments.ToByteString(),
@@ -294,6 +297,10 @@ internal sealed class RequestHandler(
         var withdrawal = new Withdrawal { Key = key.ToString(), At = runtime.Now.ToUnixTimeMilliseconds() };
         return Accept(new JournalRecord { CallWithdrawn = withdrawal });
     }
+
+    /// <summary>Returns whether a timer that was due before an event still waits for a read of the inbox.</summary>
+    private bool FollowsTimer(EventMark mark) =>
+        runtime.AwaitsEvents(mark.PublishedAt < runtime.Now ? mark.PublishedAt : runtime.Now);
 
     private IResponse OnLine(Request request, WriteLine write, IResponse? ended)
     {

@@ -287,6 +287,9 @@ internal sealed partial class Call
             TraceParent = TraceParent is "" ? null : TraceParent,
         };
 
+    /// <summary>Whether the program calls itself, and so may call private functions and handlers.</summary>
+    public bool IsInternal => Sender == 0 || WasTimer;
+
     public static ulong HashOf(string function, ReadOnlySpan<byte> arguments) =>
         XxHash3.HashToUInt64(arguments, (long)XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(function)));
 }

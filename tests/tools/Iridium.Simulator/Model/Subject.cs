@@ -267,7 +267,7 @@ internal sealed record Subject(Timing Timing, Release Deployed)
             return Change(logged.Id, one => one with { IsAmbiguous = true }).Queue(logged.Id, HandlersOf(logged), at);
         Subject next = this;
         List<Handler> queued = [];
-        List<Handler> ahead = [];
+        bool keepsPlace = false;
         foreach (Handler handler in HandlersOf(logged))
         {
             Run? stopped = Stopped.FirstOrDefault(run =>
@@ -275,19 +275,19 @@ internal sealed record Subject(Timing Timing, Release Deployed)
             );
             if (stopped is not null || logged.Missed.Contains(handler.Purpose))
                 queued.Add(handler);
-            if (stopped is { IsSerial: true, Status: RunStatus.Failed } && !handler.IsPlain)
-                ahead.Add(handler);
+            keepsPlace |= stopped is { IsSerial: true, Status: RunStatus.Failed } && !handler.IsPlain;
             next = next with { Runs = next.Runs.Without(run => run == stopped) };
         }
-        if (ahead.Count == 0)
+        if (!keepsPlace)
             return next.Queue(logged.Id, [.. queued], at);
 
         // A failed serial event comes before the events and timers that it has held.
         string[] later = [.. Log.Select(one => one.Id).SkipWhile(id => id != logged.Id)];
         int place = Waiting.TakeWhile(one => !later.Contains(one.Event)).Count();
+        Handler[] ahead = [.. queued.Where(one => !one.IsPlain)];
         return place == Waiting.Count
             ? next.Queue(logged.Id, [.. queued], logged.Published)
-            : next.Queue(logged.Id, [.. ahead], logged.Published, place)
+            : next.Queue(logged.Id, ahead, logged.Published, place)
                 .Queue(logged.Id, [.. queued.Except(ahead)], logged.Published);
     }
 

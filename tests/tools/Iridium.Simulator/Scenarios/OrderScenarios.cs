@@ -9,6 +9,8 @@ internal static class OrderScenarios
 {
     private const string PerSubject = ", per='subject'";
 
+    private const string Failed = "SELECT COUNT(*) FROM iridium_run WHERE status = 'failed'";
+
     private const string Invoice = """
         import host
         from iridium import on, send
@@ -17,6 +19,8 @@ internal static class OrderScenarios
         def issued(event): send(remind, after=120)
         @on("paid", per="subject", serial=True)
         def paid(event): PAYMENT
+        @on("paid")
+        def booked(event): BOOKING
 
         """;
 
@@ -35,41 +39,61 @@ internal static class OrderScenarios
             await asyncio.sleep(20)
         """;
 
+    private static string Repaired => Invoice.Replace("PAYMENT", "host.charge('payment')").Replace("BOOKING", "pass");
+
     public static Scenario[] All =>
         [
-            new("held-timer", run => HeldTimerAsync(run, PerSubject), "payment reminder"),
-            new("held-timer-behind-plain-handler", run => HeldTimerAsync(run, viewForm: ""), "payment reminder"),
-            new("two-nodes-on-one-queue", TwoNodesAsync, "log-0 review-0 log-1 review-1 log-2 log-3")
+            new("held-timer", HeldTimerAsync, "payment reminder"),
+            new("held-timer-behind-plain-handler", BehindPlainHandlerAsync, "payment reminder") { IsDisturbed = false },
+            new("stale-delivery", StaleDeliveryAsync, "payment reminder view")
+            {
+                IsDisturbed = false,
+                Configure = options => options.Node.PassivateAfter = TimeSpan.FromMilliseconds(20),
+            },
+            new("two-nodes-on-one-queue", TwoNodesAsync, "log-0 review-0 log-1 review-1 log-2 log-3|prompt")
             {
                 IsDisturbed = false,
             },
         ];
 
-    /// <summary>
-    /// A failed payment has held a reminder. It is redelivered behind an event that had been missed, and a deploy has
-    /// the handlers of both chosen again.
-    /// </summary>
-    /// <param name="viewForm">The form that the missed event's handler has until that deploy.</param>
-    private static async Task<string[]> HeldTimerAsync(ScenarioRun run, string viewForm)
+    /// <summary>The payment's handlers are chosen again for its plain one, while missed events are before it.</summary>
+    private static async Task<string[]> HeldTimerAsync(ScenarioRun run)
     {
-        const string Failed = "SELECT COUNT(*) FROM iridium_run WHERE status = 'failed'";
-        string repaired = Invoice.Replace("PAYMENT", "host.charge('payment')");
-        DeploymentHandle deployment = run.Client.GetDeploymentHandle("invoice");
-        await run.DeployAsync("invoice", Invoice.Replace("PAYMENT", "1 / 0"));
-        await run.Client.GetProgram("invoice", "a").StartAsync(ScenarioRun.HomeOfPrograms);
-        await PublishAllAsync(run, Event("issued", "1"), Event("viewed", "2"), Event("paid", "3"));
-        await run.World.UntilAsync("the payment has failed", () => run.World.Store.Read(Failed) > 0);
-        await run.SleepAsync(130);
+        await RedeliverDuringPauseAsync(run, PerSubject);
+        await run.Client.GetDeploymentHandle("invoice").SetStateAsync(DeploymentState.Active);
+        return await InvoiceOutcomeAsync(run);
+    }
 
-        await deployment.SetStateAsync(DeploymentState.Paused);
-        await run.DeployAsync("invoice", $"{repaired}@on('viewed'{viewForm})\ndef viewed(event): pass");
-        JobDescription job = await deployment.StartRedeliveryAsync(new() { Subject = "a", Again = true });
-        await run.Client.Jobs.WaitAsync(job.Id);
-        await run.DeployAsync("invoice", $"{repaired}@on('viewed'{PerSubject})\ndef seen(event): pass");
-        await deployment.SetStateAsync(DeploymentState.Active);
+    /// <summary>The instance asks for its first event while the missed ones still wait for a plain handler.</summary>
+    private static async Task<string[]> BehindPlainHandlerAsync(ScenarioRun run)
+    {
+        await RedeliverDuringPauseAsync(run, viewForm: "");
+        Cut cut = CutOffFirstNode(run);
+        Task resumption = run.Client.GetDeploymentHandle("invoice").SetStateAsync(DeploymentState.Active);
+        await run.SleepAsync(0.1);
+        Task start = run.World.Nodes[1].Client.GetProgram("invoice", "a").StartAsync(ScenarioRun.HomeOfPrograms);
+        await run.SleepAsync(2);
+        run.World.Network.Cuts.Remove(cut);
+        await Task.WhenAll(resumption, start);
+        return await InvoiceOutcomeAsync(run);
+    }
 
-        await run.UntilChargedAsync("payment");
-        await run.UntilChargedAsync("reminder");
+    /// <summary>An event that is later than the reminder is on its way while the payment is redelivered.</summary>
+    private static async Task<string[]> StaleDeliveryAsync(ScenarioRun run)
+    {
+        await HoldReminderAsync(run, Event("issued", "1"), Event("paid", "2"));
+        await run.DeployAsync("invoice", $"{Repaired}@on('viewed'{PerSubject})\ndef viewed(e): host.charge('view')");
+        await run.SleepAsync(1);
+
+        Cut cut = CutOffFirstNode(run);
+        await run.Client.PublishAsync(Event("viewed", "3"));
+        await run.SleepAsync(0.1);
+        Task redelivery = RedeliverAsync(run);
+        await run.World.UntilAsync("it is redelivered", () => run.World.Store.Read(Failed) == 0);
+        run.World.Network.Cuts.Remove(cut);
+        await redelivery;
+
+        await run.UntilChargedAsync("view");
         return [run.Payments.InOrder];
     }
 
@@ -83,11 +107,11 @@ internal static class OrderScenarios
         await run.Client.GetProgram("ticket", "a").StartAsync(ScenarioRun.HomeOfPrograms);
         await run.Client.PublishAsync(Event("ticket.opened", "0"));
         await run.UntilChargedAsync("review-0");
+        TimeSpan deadline = run.World.Timeline.Now + TimeSpan.FromSeconds(22);
         await run.DeployAsync("ticket", $"{Ticket}assert not upgrading()\n@on('other')\ndef other(event): pass");
         await run.SleepAsync(1);
 
-        var cut = new Cut([run.World.Nodes[0].Alias], [ScenarioRun.HomeOfPrograms]) { IsOneWay = true };
-        run.World.Network.Cuts.Add(cut);
+        Cut cut = CutOffFirstNode(run);
         // A read starts one position early, so the run of another event must lie between the two.
         await PublishAllAsync(run, Event("ticket.opened", "1"), Event("other", "x"), Event("ticket.seen", "2"));
         await run.SleepAsync(0.1);
@@ -97,8 +121,54 @@ internal static class OrderScenarios
         run.World.Network.Cuts.Remove(cut);
 
         await run.UntilChargedAsync("review-1");
+        bool isPrompt = run.World.Timeline.Now < deadline;
         await run.UntilChargedAsync("log-3");
+        return [run.Payments.InOrder, isPrompt ? "prompt" : "late"];
+    }
+
+    /// <summary>Redelivers a failed payment behind two missed events, and then changes the handlers.</summary>
+    /// <param name="viewForm">The form that the handler of the missed events has until that change.</param>
+    private static async Task RedeliverDuringPauseAsync(ScenarioRun run, string viewForm)
+    {
+        const string Seen = $"@on('viewed'{PerSubject})\ndef seen(event): host.stubborn(event.id, 2)";
+        IridiumEvent[] views = [Event("viewed", "2"), Event("viewed", "3")];
+        await HoldReminderAsync(run, [Event("issued", "1"), .. views, Event("paid", "4")]);
+        await run.Client.GetDeploymentHandle("invoice").SetStateAsync(DeploymentState.Paused);
+        await run.DeployAsync("invoice", $"{Repaired}@on('viewed'{viewForm})\ndef viewed(event): pass");
+        await RedeliverAsync(run);
+        await run.DeployAsync("invoice", Repaired + Seen);
+    }
+
+    private static async Task<string[]> InvoiceOutcomeAsync(ScenarioRun run)
+    {
+        await run.UntilChargedAsync("payment");
+        await run.UntilChargedAsync("reminder");
         return [run.Payments.InOrder];
+    }
+
+    /// <summary>Publishes events among which a payment fails, and waits until the reminder is overdue.</summary>
+    private static async Task HoldReminderAsync(ScenarioRun run, params IridiumEvent[] events)
+    {
+        await run.DeployAsync("invoice", Invoice.Replace("PAYMENT", "1 / 0").Replace("BOOKING", "1 / 0"));
+        await run.Client.GetProgram("invoice", "a").StartAsync(ScenarioRun.HomeOfPrograms);
+        await PublishAllAsync(run, events);
+        await run.World.UntilAsync("the payment has failed", () => run.World.Store.Read(Failed) == 2);
+        await run.SleepAsync(130);
+    }
+
+    private static async Task RedeliverAsync(ScenarioRun run)
+    {
+        var options = new RedeliveryOptions { Subject = "a", Again = true };
+        JobDescription job = await run.Client.GetDeploymentHandle("invoice").StartRedeliveryAsync(options);
+        await run.Client.Jobs.WaitAsync(job.Id);
+    }
+
+    /// <summary>Drops what the first node sends. It repeats its deliveries, which meanwhile become stale.</summary>
+    private static Cut CutOffFirstNode(ScenarioRun run)
+    {
+        var cut = new Cut([run.World.Nodes[0].Alias], [ScenarioRun.HomeOfPrograms]) { IsOneWay = true };
+        run.World.Network.Cuts.Add(cut);
+        return cut;
     }
 
     private static Task PublishAllAsync(ScenarioRun run, params IridiumEvent[] events) =>

@@ -177,7 +177,7 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
         send.Number > 0
         && send.Invoke
             is { Mode: CallMode.Call or CallMode.OneWay, IdempotencyKey: null, DelayMilliseconds: 0, Event: null }
-        && send.Invoke is { IsFromInbox: false, IsOwn: false }
+        && send.Invoke is { IsFromInbox: false, IsOwn: false, WasTimer: false }
         && IsProgram(send.Program)
         && IsText(send.Invoke.Function)
         && (send.Invoke.Caller is null || IsProgram(send.Invoke.Caller));

@@ -147,7 +147,7 @@ internal sealed class InboxActor : ReceiveActor, IWithTimers, IInboxHost, IInbox
 
     private async Task<IResponse> SendAsync(ProgramStore store, InboxRow row, InboxPage page)
     {
-        IRequest body = InboxPolicy.RequestOf(row, page.Subscriber);
+        IRequest body = InboxPolicy.RequestOf(row, page);
         if (
             body is Invoke { IsFromInbox: true, IsOwn: false }
             && await DenyAsync(store, row).ConfigureAwait(false) is { } denial

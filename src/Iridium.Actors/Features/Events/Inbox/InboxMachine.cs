@@ -247,9 +247,7 @@ internal sealed class InboxMachine(IInboxHost host)
         {
             if (_starts.Count >= MaxStarts)
                 _starts.Clear();
-            // Not this row: another node may have given an earlier event of the page further handlers since its read.
-            long position = page.Rows[0].Position;
-            _starts[row.Target] = delivery.Start with { Version = page.Subscriber.Version, Position = position };
+            _starts[row.Target] = delivery.Start with { Version = page.Subscriber.Version, Position = page.Start };
         }
         if (row.Payload is not null)
             host.Send(queue, row, page);

@@ -18,17 +18,12 @@ internal static class InboxPolicy
     /// <summary>Only a store that has gone back in time loses the commit that wakes a blocked event.</summary>
     public static readonly TimeSpan UnlessWoken = TimeSpan.FromMinutes(10);
 
-    public static IRequest RequestOf(InboxRow row, Subscriber? subscriber) =>
+    public static IRequest RequestOf(InboxRow row, InboxPage page) =>
         row.Kind switch
         {
-            InboxKind.Event => CallOf(row, subscriber!),
+            InboxKind.Event => CallOf(row with { Position = page.Start }, page.Subscriber!),
             InboxKind.Watch => new Invoke(row.Function, row.Payload!, CallMode.OneWay) { IdempotencyKey = row.Key },
-            InboxKind.Call => Call.Parser.ParseFrom(row.Payload).ToSend() with
-            {
-                IdempotencyKey = row.Key,
-                IsFromInbox = true,
-                IsOwn = row.Sender == row.Target.Name,
-            },
+            InboxKind.Call => RepetitionOf(row),
             InboxKind.Result => new CheckCall(row.Call),
             InboxKind.Dismissal => new FailuresClosed(),
             _ => new CheckHostCall(row.Call),
@@ -88,6 +83,20 @@ internal static class InboxPolicy
             // way. Only a second refusal shows that nothing has changed meanwhile.
             Busy { WakesEvents: true } => new(InboxState.Blocked, reason, TimeSpan.FromSeconds(MaxEventSeconds)),
             _ => new(InboxState.Postponed, reason, delay),
+        };
+    }
+
+    private static Invoke RepetitionOf(InboxRow row)
+    {
+        Call failed = Call.Parser.ParseFrom(row.Payload);
+        bool isOwn = row.Sender == row.Target.Name;
+        return failed.ToSend() with
+        {
+            IdempotencyKey = row.Key,
+            IsFromInbox = true,
+            IsOwn = isOwn,
+            // A timer that sends to another program gets no access to that one's private functions.
+            WasTimer = isOwn && failed.WasTimer,
         };
     }
 

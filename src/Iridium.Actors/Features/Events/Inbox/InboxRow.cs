@@ -122,6 +122,10 @@ internal sealed record InboxRow(ProgramId Target, string Key, InboxKind Kind, lo
 /// <param name="Subscriber">For events, their deployment at the same moment.</param>
 internal sealed record InboxPage(IReadOnlyList<InboxRow> Rows, Subscriber? Subscriber = null)
 {
+    /// <summary>The position from which a node and an instance look for the next event.</summary>
+    /// <remarks>Not that of the row being sent: another node can give an earlier event further handlers.</remarks>
+    public long Start => Rows[0].Position;
+
     /// <summary>
     /// The latest deletion before the rows were read. If one is accepted afterward, and its instance is deleted, this
     /// copy is older than that deletion, and does not create a successor.
