@@ -39,10 +39,10 @@ internal sealed class CallReplay(ProgramRuntime copy, JournalRecord[] records, C
 
     /// <summary>The first failure of each function that had no caller.</summary>
     private readonly OrderedDictionary<string, TaskFailure> _taskFailures = [];
-    private DateTimeOffset _now = StartOf(records);
 
-    /// <summary>Null until an event has come before an overdue timer. From then on, the journal has it.</summary>
-    private DateTimeOffset? _timerLimit;
+    /// <summary>For each record so far, the time beyond which timers have waited for an event; usually null.</summary>
+    private readonly List<DateTimeOffset?> _timerLimits = [];
+    private DateTimeOffset _now = StartOf(records);
     private int _position;
     private int _current = -1;
 
@@ -111,7 +111,7 @@ internal sealed class CallReplay(ProgramRuntime copy, JournalRecord[] records, C
                 _candidates[key].Enqueue(exchange);
             }
         }
-        copy.Journal.Clock.FindTimerLimit = () => _timerLimit;
+        copy.Journal.Clock.FindTimerLimit = () => _timerLimits.LastOrDefault();
         long maxFuel = copy.Execution.Fuel + MaxFuel;
         int end = baseline?._position ?? records.Length;
         for (_position = 0; _position < end && copy.Execution.Fuel < maxFuel; _position++)
@@ -122,10 +122,7 @@ internal sealed class CallReplay(ProgramRuntime copy, JournalRecord[] records, C
             DateTimeOffset? time = TimeOf(next is { ClockRead.Count: > 0 } ? next : record);
             if (time > _now)
                 _now = time.Value;
-            if (record.CallAccepted?.Event is { } mark && copy.NextWakeUp <= _now)
-                _timerLimit = DateTimeOffset.FromUnixTimeMilliseconds(mark.PublishedAt);
-            else if (_timerLimit is not null && record.ClockRead is { TimerLag: var lag })
-                _timerLimit = lag > 0 ? TimeOf(record) - TimeSpan.FromMicroseconds(lag) : null;
+            _timerLimits.Add(baseline is null ? FindTimerLimit(record) : baseline._timerLimits[_position]);
             if (record.CallAccepted is { Function.Length: > 0 } call)
                 Invoke(call);
             else if (record.HasTimerFired)
@@ -182,6 +179,19 @@ internal sealed class CallReplay(ProgramRuntime copy, JournalRecord[] records, C
             ),
             { CallAccepted.At: > 0 and var at } => DateTimeOffset.FromUnixTimeMilliseconds(at),
             _ => null,
+        };
+
+    /// <remarks>
+    /// A recorded lag counts only while it holds a timer of the old code. Otherwise it is merely the time of the latest
+    /// read of the inbox, and would stop the timers that the new code adds.
+    /// </remarks>
+    private DateTimeOffset? FindTimerLimit(JournalRecord record) =>
+        record switch
+        {
+            _ when !(copy.NextWakeUp <= _now) => null,
+            { CallAccepted.Event: { } mark } => DateTimeOffset.FromUnixTimeMilliseconds(mark.PublishedAt),
+            { ClockRead.TimerLag: var lag } => lag > 0 ? TimeOf(record) - TimeSpan.FromMicroseconds(lag) : null,
+            _ => _timerLimits.LastOrDefault(),
         };
 
     private ReplayFinding? CompareInput(string program, int index)

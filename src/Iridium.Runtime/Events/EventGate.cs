@@ -50,6 +50,9 @@ internal sealed class EventGate(
     /// <summary>Whether an event has been turned away until the running code has ended its turn.</summary>
     private bool _isTurnAwaited;
 
+    /// <summary>Whether an event has been turned away until a read of the inbox frees an earlier timer.</summary>
+    private bool _isReadAwaited;
+
     /// <summary>How many turns have ended since the next event was first turned away.</summary>
     private int _missedTurns;
 
@@ -208,6 +211,11 @@ internal sealed class EventGate(
     /// <summary>Like <see cref="Expect"/>, for an event that no node may be delivering.</summary>
     public void ExpectStored(NextEvent next)
     {
+        if (_isReadAwaited && next.PublishedAt > _next?.PublishedAt)
+        {
+            gate.WakeEvents();
+            _isReadAwaited = false;
+        }
         Expect(next);
         // Only a delivery routes it again. If it stayed blocked, it and the handler's timer would wait for each other.
         if (IsBehindSerial(next) && HasOtherHandlers(next.Mark))
@@ -254,6 +262,13 @@ internal sealed class EventGate(
     {
         _isTurnAwaited = true;
         return new Busy(reason);
+    }
+
+    /// <summary>Turns an event away until <see cref="ExpectStored"/> frees the timers before it.</summary>
+    public Busy AwaitRead()
+    {
+        _isReadAwaited = true;
+        return new Busy("an earlier timer is about to fire");
     }
 
     /// <summary>Notes that the top-level code, a plain call or a step of the event loop has ended.</summary>

@@ -208,6 +208,40 @@ public sealed class EventTimerTests : EventTest
                 """;
     }
 
+    [Fact]
+    public async Task A_plan_ends_the_sleeps_that_a_version_adds_to_a_handler()
+    {
+        FakeTimeProvider time = await RestartWithClockAsync();
+        ProgramHandle app = await DeployAsync("app", SourceWith("pass"));
+        for (int count = 1; count <= 2; count++)
+        {
+            await PublishAsync("go");
+            await Until(() =>
+                Database.Count("iridium_run WHERE handler IS NOT NULL AND status = 'succeeded'") == count
+            );
+            time.Advance(TimeSpan.FromMinutes(1));
+        }
+        await app.Call("tick");
+        await app.Call("total");
+        var draft = new ProgramSource(Prelude + SourceWith("await asyncio.sleep(1)"), "app.py");
+
+        DeploymentPlan plan = await Client.GetDeploymentHandle("app").PlanAsync(draft);
+
+        Assert.Equal((4, 0), (plan.ReplayedCalls, plan.ChangedCalls));
+
+        static string SourceWith(string step) =>
+            $"""
+                import time
+                seen = []
+                def tick(): time.time()
+                def total(): return len(seen)
+                @on('go', per='subject')
+                async def go(event):
+                    {step}
+                    seen.append(1)
+                """;
+    }
+
     [Theory]
     [InlineData(", per='subject'", ", per='subject'")]
     [InlineData("", "")]

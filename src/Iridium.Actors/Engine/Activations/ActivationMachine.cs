@@ -187,8 +187,8 @@ internal sealed class ActivationMachine
         }
         _passivator.NoteRequest(request);
         _planner.NoteRequest(request);
-        if (request.Body is Invoke { Event: not null })
-            _inbox.NoteEvent();
+        if (request.Body is Invoke { Event: { } mark })
+            _inbox.NoteEvent(mark.PublishedAt);
         if (_phase == Phase.Starting)
             _loader.NoteRequest(request);
         if (!_intake.TryAdd(requester, isStarting: _phase == Phase.Starting))

@@ -15,6 +15,7 @@ internal sealed class InboxCheck(CatalogRow row, StepInputs inputs, ActivationTi
 
     private bool _isReading;
     private long _pause;
+    private DateTimeOffset _foundAt;
     private long _nextReadAt = long.MinValue;
 
     /// <summary>A timer waits for the answer.</summary>
@@ -29,8 +30,13 @@ internal sealed class InboxCheck(CatalogRow row, StepInputs inputs, ActivationTi
             timers.ContinueAfter(TimeSpan.FromMilliseconds(_nextReadAt - host.Milliseconds));
     }
 
-    /// <summary>Ends the pause, because the event that has arrived may wait for a timer that needs a read.</summary>
-    public void NoteEvent() => _nextReadAt = long.MinValue;
+    /// <summary>Ends the pause if an event is later than the one found last, because it may wait for a timer.</summary>
+    /// <remarks>A read can wake the event that it finds, so that one must not cause the next read.</remarks>
+    public void NoteEvent(DateTimeOffset publishedAt)
+    {
+        if (publishedAt > _foundAt)
+            _nextReadAt = long.MinValue;
+    }
 
     /// <param name="next">Null if the store could not be read.</param>
     public void Complete(NextEvent? next)
@@ -38,6 +44,7 @@ internal sealed class InboxCheck(CatalogRow row, StepInputs inputs, ActivationTi
         _isReading = false;
         _pause = next is { Handler: "" } ? 0 : Math.Clamp(2 * _pause, MinPauseMilliseconds, MaxPauseMilliseconds);
         _nextReadAt = host.Milliseconds + _pause;
+        _foundAt = next?.PublishedAt ?? _foundAt;
         inputs.NextEvent = next;
         // The deadlines of host calls must pass even while the timers wait.
         inputs.IsAlarmDue = true;

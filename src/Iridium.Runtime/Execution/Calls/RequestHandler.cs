@@ -138,7 +138,7 @@ internal sealed class RequestHandler(
             if (runtime.Upgrades.IsPending)
                 return host.Events.AwaitTurn("it is being upgraded");
             if (FollowsTimer(call.Event!))
-                return host.Events.AwaitTurn("an earlier timer is about to fire");
+                return host.Events.AwaitRead();
             Call? current = runtime.IsInCall ? runtime.RunningCall : null;
             return host.Events.FindObstacle(call, current, isBusy: runtime.IsInCall || executor.WillRun);
         }

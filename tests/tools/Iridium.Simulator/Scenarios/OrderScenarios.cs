@@ -70,9 +70,10 @@ internal static class OrderScenarios
         await RedeliverDuringPauseAsync(run, viewForm: "");
         Cut cut = CutOffFirstNode(run);
         Task resumption = run.Client.GetDeploymentHandle("invoice").SetStateAsync(DeploymentState.Active);
-        await run.SleepAsync(0.1);
+        // The second node learns of the resumption when it renews its lease.
+        await run.SleepAsync(3);
         Task start = run.World.Nodes[1].Client.GetProgram("invoice", "a").StartAsync(ScenarioRun.HomeOfPrograms);
-        await run.SleepAsync(2);
+        await run.SleepAsync(1);
         run.World.Network.Cuts.Remove(cut);
         await Task.WhenAll(resumption, start);
         return await InvoiceOutcomeAsync(run);
