@@ -41,7 +41,8 @@ public sealed class ClockCorrectionTests : EventTest
             """
             from iridium import schedule
             def tick(): note("tick")
-            def begin(): schedule(tick, cron="0 * * * *")
+            # The clock can advance while a tick is still in note(), and the default would then skip the next one.
+            def begin(): schedule(tick, cron="0 * * * *", overlap="queue")
             """
         );
         await app.Call("begin");
