@@ -553,6 +553,32 @@ public sealed class EventTimerTests : EventTest
         await NotesAsync("pay 1", "ring");
     }
 
+    /// <summary>No code of the instance runs for such a timer, so no turn ends that would wake the event.</summary>
+    [Fact]
+    public async Task An_event_behind_an_overdue_message_is_woken_by_the_read_that_frees_the_message()
+    {
+        var faults = new FaultyStore();
+        var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        await StartNodeAsync(faults, time);
+        string alarm = Alarm("send(instance('app', 'other').ring, after=3600)");
+        await DeployAsync("app", alarm + HandlerOf("got", ", per='subject'"));
+        await PublishAsync("set");
+        await RunsAsync(RunStatus.Succeeded, 1);
+        faults.Before = operation => IsReadForTimer(operation) ? Released.Task : Task.CompletedTask;
+        time.Advance(TimeSpan.FromHours(2));
+        await PublishAsync("go", 1);
+        await PauseForGoodAsync("an earlier timer");
+
+        Released.SetResult();
+
+        await Until(() => Notes.Count == 2);
+        Assert.Equal(["got 1", "ring"], Notes.Order());
+
+        static bool IsReadForTimer(FaultyStore.Operation operation) =>
+            operation is { Name: "inbox", Subject: object[] reads }
+            && reads.Any(read => $"{read}".Contains("IsForTimer = True"));
+    }
+
     [Fact]
     public async Task An_instance_does_not_expire_before_an_event_that_came_in_time()
     {
