@@ -333,17 +333,8 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return await SpawnAsync(compiled.GetImage(), options, cancellationToken).ConfigureAwait(false);
     }
 
-    public async Task<Deployment?> GetDeploymentAsync(string name, CancellationToken cancellationToken = default)
-    {
-        Names.ValidateDeployment(name, nameof(name));
-        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
-        return await node.Session.ReadAsync(ReadAsync, cancellationToken).ConfigureAwait(false);
-
-        async Task<Deployment?> ReadAsync(ProgramStore store) =>
-            await store.Deployments.FindAsync(tenant, name, version: null).ConfigureAwait(false) is { } record
-                ? await node.Catalog.DescribeAsync(record).ConfigureAwait(false)
-                : null;
-    }
+    public async Task<Deployment?> GetDeploymentAsync(string name, CancellationToken cancellationToken = default) =>
+        await GetDeploymentHandle(name).FindVersionAsync(version: null, cancellationToken).ConfigureAwait(false);
 
     public DeploymentHandle GetDeploymentHandle(string name)
     {
@@ -387,9 +378,8 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
                 cancellationToken,
                 pageSize: 1
             )
-            .Select(
-                async (record, _, _) => await context.Node.Current!.Catalog.DescribeAsync(record).ConfigureAwait(false)
-            );
+            .Select((record, _, _) => context.Node.Current!.Catalog.TryDescribeAsync(record))
+            .OfType<Deployment>();
 
     public async Task<bool> DeleteDeploymentAsync(string name, CancellationToken cancellationToken = default)
     {

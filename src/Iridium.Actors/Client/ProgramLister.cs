@@ -226,7 +226,16 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
             IReadOnlyList<ProgramRecord> page = await reading.WaitAsync(cancellationToken).ConfigureAwait(false);
             if (page.Count == 0)
                 yield break;
-            ProgramDescription[] descriptions = await DescribeAsync(page, cancellationToken).ConfigureAwait(false);
+            ProgramDescription[] descriptions;
+            try
+            {
+                descriptions = await DescribeAsync(page, cancellationToken).ConfigureAwait(false);
+            }
+            catch (ProgramNotFoundException)
+            {
+                // One has been deleted since the page was read, so the page is read again.
+                continue;
+            }
             foreach ((ProgramRecord record, ProgramDescription description) in page.Zip(descriptions))
             {
                 if (Matches(description, query))

@@ -125,7 +125,7 @@ public sealed class CatalogTests : StoreTest
         await SweepAsync(today.AddHours(23));
         Assert.Equal(Bytes(5, 9), await Store.Blobs.GetAsync(Tenant, loose));
         await SweepAsync(today.AddHours(25));
-        await Assert.ThrowsAsync<StoreDamagedException>(() => Store.Blobs.GetAsync(Tenant, loose));
+        await Assert.ThrowsAsync<ProgramNotFoundException>(() => Store.Blobs.GetAsync(Tenant, loose));
 
         // A start that races the deletion of the image's last user still finds the image.
         await Store.Blobs.PutAsync(Bytes(20, 2), new BlobOwner(Tenant, ""));

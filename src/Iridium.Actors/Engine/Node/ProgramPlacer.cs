@@ -54,7 +54,14 @@ internal sealed class ProgramPlacer(
         {
             return Wait(unavailable.Message.TrimEnd('.'));
         }
-        catch (Exception damage) when (damage is StoreDamagedException or InvalidDataException)
+        catch (ProgramNotFoundException) when (request.Creation?.Template is null)
+        {
+            // A new reading decides, because the request may have run in a deleted program, or have a successor.
+            tenants[request.Program.Tenant].Invalidate();
+            return Wait("it has just been deleted");
+        }
+        catch (Exception damage)
+            when (damage is StoreDamagedException or InvalidDataException or ProgramNotFoundException)
         {
             // The program is not quarantined, so it runs again as soon as a deploy has replaced its code.
             return Fail(FailureKind.Faulted, $"The program '{request.Program}' cannot run. {damage.Message}");

@@ -80,9 +80,9 @@ internal sealed class StoreReconciler(
             }
             return new Done();
         }
-        catch (StoreUnavailableException outage)
+        catch (IridiumException passing) when (passing is StoreUnavailableException or ProgramNotFoundException)
         {
-            return new Busy(outage.Message);
+            return new Busy(passing.Message);
         }
         catch (Exception damage) when (damage is StoreDamagedException or InvalidDataException)
         {

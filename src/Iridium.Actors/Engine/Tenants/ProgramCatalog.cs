@@ -115,6 +115,19 @@ internal sealed class ProgramCatalog(StoreSession session, TenantRegistry tenant
     public async Task<Deployment> DescribeAsync(DeploymentRecord record) =>
         Describe(record, await GetTemplateAsync(record.Tenant, record.Template.Hex).ConfigureAwait(false));
 
+    /// <returns>Null if the deployment has been deleted since its row was read.</returns>
+    public async ValueTask<Deployment?> TryDescribeAsync(DeploymentRecord record)
+    {
+        try
+        {
+            return await DescribeAsync(record).ConfigureAwait(false);
+        }
+        catch (ProgramNotFoundException)
+        {
+            return null;
+        }
+    }
+
     public static Deployment Describe(DeploymentRecord record, Template template) =>
         new()
         {

@@ -13,8 +13,8 @@ internal sealed class HistoryLoader(NodeServices node, ProgramRecord program)
     private const long MaxEarlierImageBytes = 64 << 20;
 
     /// <summary>Returns whether a failure means that a history cannot be read or replayed.</summary>
-    public static bool IsDamage(Exception failure) =>
-        failure is InvalidDataException or StoreDamagedException or ReplayDivergenceException;
+    public static bool IsDamage(Exception error) =>
+        error is InvalidDataException or StoreDamagedException or ProgramNotFoundException or ReplayDivergenceException;
 
     public async Task<RecordedHistory> LoadAsync(bool allowsDamage = false)
     {
@@ -54,7 +54,7 @@ internal sealed class HistoryLoader(NodeServices node, ProgramRecord program)
                 if (!versions.ContainsKey(template) && !isFull)
                     versions.Add(template, await LoadEarlierAsync(template).ConfigureAwait(false));
             }
-            catch (Exception lost) when (start is not null && lost is InvalidDataException or StoreDamagedException)
+            catch (Exception lost) when (start is not null && IsDamage(lost))
             {
                 // History can outlive its retention, and with it the version that it ran on. It then begins later.
             }

@@ -102,15 +102,16 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         return versions.Count > 0 ? versions : throw NotFound(null);
     }
 
-    /// <summary>Describes one version; null if it is not kept.</summary>
-    public async Task<Deployment?> FindVersionAsync(int version, CancellationToken cancellationToken)
+    /// <summary>Describes one version, or else the latest; null if it is not kept.</summary>
+    public async Task<Deployment?> FindVersionAsync(int? version, CancellationToken cancellationToken)
     {
-        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        DeploymentRecord? record = await store
-            .Deployments.FindAsync(tenant, name, version)
-            .WaitAsync(cancellationToken)
-            .ConfigureAwait(false);
-        return record is null ? null : await node.Catalog.DescribeAsync(record).ConfigureAwait(false);
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        return await node.Session.ReadAsync(ReadAsync, cancellationToken).ConfigureAwait(false);
+
+        async Task<Deployment?> ReadAsync(ProgramStore store) =>
+            await store.Deployments.FindAsync(tenant, name, version).ConfigureAwait(false) is { } record
+                ? await node.Catalog.TryDescribeAsync(record).ConfigureAwait(false)
+                : null;
     }
 
     /// <summary>Describes the functions of a version, which a worker of the tenant reads from its code.</summary>

@@ -78,9 +78,9 @@ internal sealed class RecipeRollouts(ClientContext context, NodeServices node)
                 if (template.SourceHash != summary.SourceHash)
                     node.Logger.RecipeChanged(recipe.Name, recipe.Version);
             }
-            catch (StoreDamagedException)
+            catch (IridiumException lost) when (lost is StoreDamagedException or ProgramNotFoundException)
             {
-                // One tenant's damaged version must not keep the rollouts from starting.
+                // One tenant's damaged or deleted version must not keep the rollouts from starting.
             }
         }
     }

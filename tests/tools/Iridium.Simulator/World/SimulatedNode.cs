@@ -232,7 +232,7 @@ internal sealed class SimulatedNode : ILogger
     {
         // Until it renews its lease, a node can ask for the code of a version that a rewind has taken back.
         bool mayHaveMetRewind = _world.Store.MayHaveLost(_world.Timeline.Now - Settings.Lease);
-        bool isLostCode = failure is StoreDamagedException && mayHaveMetRewind;
+        bool isLostCode = failure is StoreDamagedException or ProgramNotFoundException && mayHaveMetRewind;
         return ExpectedErrors.Contains(error.Name) || IsInjected(failure) || isLostCode;
     }
 

@@ -177,9 +177,12 @@ internal sealed class BlobTable(SqlDatabase database)
         (await GetAsync(tenant, hash, extra: null).ConfigureAwait(false)).Blob;
 
     /// <param name="extra">Another blob for the same statement. It is left out if it is large or damaged.</param>
+    /// <exception cref="ProgramNotFoundException">It was swept after the caller had read its row.</exception>
     public async Task<(byte[] Blob, byte[]? Extra)> GetAsync(string tenant, BlobHash hash, BlobHash? extra)
     {
         (byte[]? blob, byte[]? other) = await BlobPieces.GetAsync(database, tenant, hash, extra).ConfigureAwait(false);
+        if (blob is null && await FindDamageAsync(tenant, hash).ConfigureAwait(false) is null)
+            throw new ProgramNotFoundException("The program or deployment has just been deleted, and its code too.");
         return blob is not null && BlobHash.Of(blob) == hash
             ? (blob, other is not null && BlobHash.Of(other) == extra ? other : null)
             : throw new StoreDamagedException(
