@@ -347,6 +347,22 @@ public sealed class RedeliveryTests : EventTest
         await RunsAsync(RunStatus.Succeeded, 2);
     }
 
+    /// <summary>A redelivery follows the numbers of the failed runs.</summary>
+    [Fact]
+    public async Task Refused_sends_are_listed_in_the_order_in_which_they_were_sent()
+    {
+        await DeployAsync("app", "def go():\n    for n in range(400): send(getattr(instance('other'), f'take{n}'))");
+
+        await Client.GetProgram("app").SendAsync("go", []);
+
+        await RunsAsync(RunStatus.Failed, 400);
+        IAsyncEnumerable<RunDescription> failed = Client.ListRunsAsync(new() { Status = RunStatus.Failed });
+        Assert.Equal(
+            Enumerable.Range(0, 400).Select(n => $"take{n}"),
+            await failed.OrderBy(run => run.Number).Select(run => run.Function).ToArrayAsync()
+        );
+    }
+
     [Fact]
     public async Task Redelivered_sends_keep_their_order_and_end_with_the_commit_that_accepts_them()
     {

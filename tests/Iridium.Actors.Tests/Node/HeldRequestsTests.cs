@@ -48,5 +48,25 @@ public sealed class HeldRequestsTests
         Assert.Equal(2, Assert.Single(_held.TakeAll(60_000)).Request.Correlation);
     }
 
+    [Fact]
+    public void A_repetition_does_not_change_the_order_in_which_calls_are_refused()
+    {
+        Add(new Request(Counter, new Wake()) { Correlation = 1, Number = 1 });
+        Add(new Request(Counter, new Wake()) { Correlation = 2, Number = 2 });
+        _held.BeginPlacement();
+        Add(
+            new Request(Counter, new Wake())
+            {
+                Correlation = 1,
+                Number = 1,
+                Attempt = 2,
+            }
+        );
+
+        var refused = _held.TakeRefused(new Failed(FailureKind.NotFound, "There is no such program."), 0);
+
+        Assert.Equal([1, 2], refused.Select(one => one.Requester.Request.Number));
+    }
+
     private void Add(Request request, long now = 0) => _held.Add(new Requester(request, "transmitter"), now);
 }

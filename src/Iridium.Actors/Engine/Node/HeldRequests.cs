@@ -55,7 +55,7 @@ internal sealed class HeldRequests
     }
 
     /// <summary>
-    /// Takes the requests that a refused placement answers. The others need a placement of their own.
+    /// Takes the requests that a refused placement answers, each sender's in their order. The others need their own.
     /// </summary>
     /// <remarks>
     /// A final refusal is no answer to a request that arrived after the placement began. Its sender may have created or
@@ -65,7 +65,7 @@ internal sealed class HeldRequests
     {
         RemoveAbandoned(now);
         bool isFinal = refusal is not (Resend or Busy { IsSuspended: false });
-        List<(Requester, IResponse)> answered = [];
+        List<(Requester Requester, IResponse)> answered = [];
         _held.RemoveAll(one =>
         {
             IResponse? response = isFinal && one.IsLate ? null : ResponseTo(one.Requester.Request, refusal);
@@ -73,7 +73,7 @@ internal sealed class HeldRequests
                 answered.Add((one.Requester, response));
             return response is not null;
         });
-        return answered;
+        return [.. answered.OrderBy(one => one.Requester.Request.Number)];
     }
 
     /// <summary>

@@ -88,6 +88,9 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
     /// </summary>
     public Action<string>? WhenHeld { get; init; }
 
+    /// <summary>Keeps the order of final responses, which continuations of <see cref="Response"/> do not.</summary>
+    public Action<IResponse>? WhenCompleted { get; init; }
+
     /// <summary>The meter of the client's request that has made this one; null if there is none.</summary>
     public RequestMeter? Meter { get; } = RequestMeter.Current;
 
@@ -229,7 +232,8 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
     public void Complete(IResponse response)
     {
         Permit?.Dispose();
-        _completion.TrySetResult(response);
+        if (_completion.TrySetResult(response))
+            WhenCompleted?.Invoke(response);
         if (_retries is null)
             return;
         foreach (PendingRequest retry in _retries)

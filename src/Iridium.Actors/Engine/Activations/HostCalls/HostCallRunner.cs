@@ -35,7 +35,6 @@ internal sealed class HostCallRunner(
     private readonly CancellationTokenSource _stopped = new();
     private readonly RequestOwner _owner = new();
     private readonly Dictionary<long, PendingRequest> _messages = [];
-    private readonly Dictionary<long, PendingRequest> _denied = [];
     private readonly HashSet<long> _abandoned = [];
     private readonly Dictionary<long, (string Name, CancellationTokenSource Source)> _functions = [];
     private readonly Action<PendingRequest> _tellAccepted = request =>
@@ -146,20 +145,18 @@ internal sealed class HostCallRunner(
                 activation.IsNamed && invoke is { Mode: CallMode.OneWay, Cancels: 0 }
                     ? reason => actor.Tell(new StepInput.MessagesHeld(send.Program, reason), ActorRefs.NoSender)
                     : null,
+            WhenCompleted = response => actor.Tell(OutcomeOf(response), ActorRefs.NoSender),
         };
+        _messages.Add(send.Number, request);
         if (activation.Grants.DenyCall(send.Program, Id.Name) is { } denial)
-        {
-            _denied.Add(send.Number, request);
-            var refusal = new Failed(FailureKind.Raised, denial, GrantCheck.ErrorType);
-            actor.Tell(new StepInput.MessageCompleted(send.Number, refusal));
-            return;
-        }
-        _messages.Add(send.Number, transmitter.Submit(request));
-        request.Response.PipeTo(actor, success: response =>
+            request.Complete(new Failed(FailureKind.Raised, denial, GrantCheck.ErrorType));
+        else
+            transmitter.Submit(request);
+
+        object OutcomeOf(IResponse response) =>
             response is Failed failed && IsHostFailure(failed)
                 ? new Status.Failure(new NodeUnavailableException(failed.Message))
-                : new StepInput.MessageCompleted(send.Number, response)
-        );
+                : new StepInput.MessageCompleted(send.Number, response);
     }
 
     public void Park() => _latestBeforeParking = _latestMessage;
@@ -200,8 +197,7 @@ internal sealed class HostCallRunner(
     private void Complete(StepInput.MessageCompleted completed)
     {
         _abandoned.Remove(completed.Number);
-        if (!_messages.Remove(completed.Number, out PendingRequest? request))
-            _denied.Remove(completed.Number, out request);
+        _messages.Remove(completed.Number, out PendingRequest? request);
         if (request?.Body is Invoke sent)
             Hold(-SizeOf(sent));
         if (
