@@ -46,11 +46,11 @@ internal static class FloatFunctions
             return function(ref call);
         };
 
-    /// <summary>For a trigonometric function, which reduces a huge angle with big integers.</summary>
+    /// <summary>For a trigonometric function, which reduces a huge angle with big integers before its series.</summary>
     public static Native OfAngle(Func<double, double> function)
     {
         Native plain = Of(function);
-        Native slow = Slow(plain);
+        Native slow = Slow(Slow(plain));
         return (ref call) =>
             NeedsMethod(ref call, 0) || Math.Abs(call.Float(0)) < 1e9 ? plain(ref call) : slow(ref call);
     }
