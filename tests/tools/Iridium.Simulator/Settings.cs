@@ -66,7 +66,14 @@ internal sealed class Settings(Random random, Fault[]? faults = null)
     /// How much longer work may take because tenants take turns for workers. With one or two workers, a tenant waits
     /// for most of the time, and its clients repeat their calls meanwhile.
     /// </summary>
-    public int Slowdown => _maxWorkers <= 2 ? 3 : 1;
+    /// <remarks>
+    /// Programs that wait for a worker get only half of a node's places. With the fewest of both, a turn therefore
+    /// serves only a few of a tenant's programs, and its backlog takes many turns.
+    /// </remarks>
+    public int Slowdown =>
+        (_maxWorkers, _maxActivePrograms) is (1, 5) ? 9
+        : _maxWorkers <= 2 ? 3
+        : 1;
 
     /// <summary>Overrides the options that the seed has chosen.</summary>
     public Action<IridiumOptions>? Adjust { get; init; }

@@ -67,9 +67,14 @@ internal sealed class DeadlockWorkload(Simulation world, Clients clients) : Work
         }
         if (World.HasQuarantined)
             return;
-        // Under faults, the packer's call can time out before its deadlock is found.
-        string last = await OrderAsync(Random.Pick(Office.Awaits, Office.AwaitsLate));
-        await World.UntilAsync($"the deadlock of {last} is found", () => World.Host.Has("deadlock", last));
+        // The packer's call can time out before its deadlock is found: under faults, and while tenants take turns.
+        string last;
+        do
+        {
+            last = await OrderAsync(Random.Pick(Office.Awaits, Office.AwaitsLate));
+            await World.UntilAsync($"the packer of {last} has ended", () => World.Host.Has("packed", last));
+        } while (World.Settings.Slowdown > 1 && !World.Host.Has("deadlock", last));
+        Check(World.Host.Has("deadlock", last), _rings[last].Shop, $"A deadlock is found, but that of {last} was not.");
     }
 
     private Task OrderAsync() => OrderAsync(Random.Pick(Enum.GetValues<Office>()));

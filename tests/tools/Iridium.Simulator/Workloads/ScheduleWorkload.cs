@@ -13,9 +13,21 @@ internal sealed class ScheduleWorkload(Simulation world, Clients clients) : Work
     private const string OfTenant = "tenant = (SELECT id FROM iridium_tenant WHERE name = $1)";
     private const string Runs = $"SELECT COUNT(*) FROM iridium_run WHERE {OfTenant} AND event IS NOT NULL";
     private const string Events = $"FROM iridium_event e WHERE {OfTenant} AND type = 'iridium.schedule'";
-    private const string Unaccounted = $"""
+
+    /// <summary>
+    /// An occurrence may be skipped only behind more than 100 unfinished ones. A run that has just ended counts too,
+    /// because it has the time of its end before that is committed.
+    /// </summary>
+    private static readonly string Unaccounted = $"""
         SELECT COUNT(*) {Events} AND 1 <> (
             SELECT COUNT(*) FROM iridium_run r WHERE r.tenant = e.tenant AND r.event = e.number AND status <> 'skipped')
+        AND NOT (
+            'skipped' IS (
+                SELECT group_concat(status) FROM iridium_run r WHERE r.tenant = e.tenant AND r.event = e.number)
+            AND 100 < (
+                SELECT COUNT(*) FROM iridium_run r
+                WHERE r.tenant = e.tenant AND r.event < e.number AND status <> 'skipped'
+                    AND (ended_at IS NULL OR ended_at > e.published_at - {10 * TimeSpan.TicksPerSecond})))
         """;
 
     private static readonly ProgramId Digest = ProgramId.Create(Tenant, "digest");
