@@ -59,6 +59,11 @@ internal static class Steps
                 yield return kept;
         }
 
+        // A plain handler's own instance can predate the deploy too. If it rejects that, its own handler runs.
+        Seq<Handler> replaced = state.Deployed.IsRejected ? delivery.Replaced : [];
+        foreach (Handler own in replaced.Where(one => IsOwed(state, delivery, one)))
+            yield return new(Start(state, delivery, own, isOfInstance: false), IsRequired: false);
+
         // A timer that waits for a redelivered event also waits for those before it.
         TimeSpan earliest = state.Waiting.SkipWhile(one => one != delivery).Min(one => one.Acknowledged.Earliest);
         bool isAfterTimer = state.Runs.Any(run => run.IsOfInstance && run.Timer?.Latest < earliest);

@@ -81,7 +81,7 @@ internal sealed record Subject(Timing Timing, Release Deployed)
             IEnumerable<char> queued = Waiting.Where(one => one.Event == logged.Id).SelectMany(one => one.Purposes);
             string added = before.SequenceEqual(after) ? "" : Set(PurposesOf(after).Except(served).Except(queued));
             bool isStale = before.Any(handler => !handler.IsPlain) && !before.SequenceEqual(after);
-            bool awaitsPlain = before.Any(handler => handler.IsPlain && queued.Contains(handler.Purpose));
+            Handler[] awaited = [.. before.Where(handler => handler.IsPlain && queued.Contains(handler.Purpose))];
             next = next.NoteChanges(logged.Id, CountChanges(before, after)) with
             {
                 Waiting = next.Waiting.Change(
@@ -91,7 +91,8 @@ internal sealed record Subject(Timing Timing, Release Deployed)
                         {
                             Purposes = Set(one.Purposes + added),
                             IsStale = one.IsStale || isStale,
-                            AwaitsSubject = one.AwaitsSubject || (isStale && !awaitsPlain),
+                            AwaitsSubject = one.AwaitsSubject || (isStale && awaited is []),
+                            Replaced = [.. one.Replaced.Union(awaited).Except(after)],
                             IsInLine = one.IsInLine && !after.Except(before).Any(handler => handler.IsPlain),
                         }
                 ),

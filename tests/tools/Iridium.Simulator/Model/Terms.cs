@@ -85,6 +85,9 @@ internal sealed record Delivery(string Event, string Purposes, Window Acknowledg
 
     /// <summary>Whether it then waited for no plain handler, and gets new ones only in its subject's turn.</summary>
     public bool AwaitsSubject { get; init; }
+
+    /// <summary>The plain handlers that a deploy has replaced, to whose own instances it may have been sent.</summary>
+    public Seq<Handler> Replaced { get; init; } = [];
 }
 
 /// <summary>A handler that has started.</summary>
