@@ -202,9 +202,10 @@ internal sealed class Simulation : IDisposable
             );
         }
         // A node without the store and without a peer can answer nothing, and some of its clients have no deadline.
-        if (cutOff is { Gossip.IsKnownToOthers: false })
+        // It can lose its last peer long after its lease, when a standby takes over and removes that peer.
+        if (cutOff is not null)
             await Task.WhenAny(work, Timeline.DelayAsync(MaxPhase / 2));
-        else
+        if (cutOff is not { Gossip.IsKnownToOthers: false })
             await work;
         bool wasSilent = cutOff?.StoreOutage == SimulatedStore.Outage.Silent;
         cutOff?.StoreOutage = SimulatedStore.Outage.None;
