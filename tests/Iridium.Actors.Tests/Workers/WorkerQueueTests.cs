@@ -7,7 +7,9 @@ namespace Iridium.Actors.Tests.Workers;
 /// <summary>A node with more active tenants than workers.</summary>
 public sealed class WorkerQueueTests
 {
+    /// <remarks>Each worker must answer within one turn, which it cannot if other suites take its CPU time.</remarks>
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Tenants_wait_for_a_worker_and_each_needs_one_start()
     {
         await using TestNode node = await WorkerNode.StartAsync(options => options.Isolation.MaxWorkers = 1);
