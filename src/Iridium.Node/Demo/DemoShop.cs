@@ -36,7 +36,7 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster, Can
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Keeps a node that never joins from preventing the shop from opening.</summary>
+    /// <summary>Keeps a node that never joins from withholding the prompt.</summary>
     private static readonly TimeSpan JoinTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>The shop gives up opening only when no request at all has succeeded for this long.</summary>
@@ -67,43 +67,42 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster, Can
     ];
 
     private long _progressedAt = Stopwatch.GetTimestamp();
-    private Task<int>? _opening;
 
     /// <summary>Declares the shop's event, hook, functions and recipe, as an application does.</summary>
     public static void AddTo(IIridiumBuilder iridium) =>
         iridium
             .AddEvent<OrderPlaced>(EventType)
-            // Three nodes and a burst of first orders share the visitor's machine.
+            // An order can wait for a worker that starts beside two nodes on the visitor's machine.
             .AddHook<OrderPlaced, Refusal>(Hook, new HookOptions { Timeout = TimeSpan.FromSeconds(10) })
             .AddHostModule<ShopModule>("shop")
             .AddRecipe("large_orders", version: 1, SourceOf("large_orders"));
 
-    /// <summary>Waits until the cluster has its nodes, or gives up. The shop begins to open meanwhile.</summary>
+    /// <summary>Waits until the cluster has its nodes, or gives up.</summary>
     /// <param name="report">Receives what the user should read.</param>
     public async Task WaitForNodesAsync(int nodes, Action<string> report)
     {
-        report($"Waiting for {nodes} nodes, and then opening the shop...");
-        _opening = OpenAsync();
+        report($"Waiting for {nodes} nodes...");
         for (TimeSpan waited = default; waited < JoinTimeout && await CountNodesAsync() < nodes; waited += RetryDelay)
             await Task.Delay(RetryDelay, stopping);
         if (await CountNodesAsync() < nodes)
-            report("Some nodes have not joined, so the shop opens without them. !cluster_members lists the others.");
+            report("Some nodes have not joined, so the shop runs without them. !cluster_members lists the others.");
     }
 
-    /// <summary>Opens the shop, and places further orders until it is cancelled.</summary>
+    /// <summary>Opens the shop, which then places further orders in the background until it is cancelled.</summary>
     /// <param name="report">Receives what the user should read.</param>
     /// <param name="onStarted">Called when the shop has opened, or has failed to.</param>
-    public async Task RunAsync(Action<string> report, Action onStarted)
+    public async Task StartAsync(Action<string> report, Action onStarted)
     {
         try
         {
-            int placed = await (_opening ?? OpenAsync());
+            report("Opening the shop...");
+            int placed = await OpenAsync();
             onStarted();
             report(
                 "The demo shop is open, and orders are coming in. In the dashboard, try another minimum for its "
                     + "vouchers, and repair the orders that were charged and never shipped."
             );
-            await PlaceLaterOrdersAsync(placed);
+            _ = PlaceLaterOrdersAsync(placed);
         }
         catch (Exception failure) when (failure is IridiumException or Palladium.PythonException)
         {

@@ -147,14 +147,6 @@ internal sealed class NodeService(
     {
         ILocalScreen screen = OpenScreen();
         using IDisposable? terminal = screen as IDisposable;
-        // The other nodes have new ports after each start, which would break the links that they have made.
-        NodeSettings shared = options with { PublicUrl = await Node.Api.FindServerAsync(stopping) };
-        await using DevCluster? others =
-            options.DevNodes > 1
-                ? new DevCluster(ClusterEndpoint, shared, resources.Folder, text =>
-                    screen.Write(ScreenLine.Lines(text, TextStyle.Bad))
-                )
-                : null;
         screen.Write([.. resources.Notes.Select(note => ScreenLine.Of(note, TextStyle.Quiet))]);
         Action<ScreenEvent>? session = null;
         // A session prompts as soon as it is created, and piped input arrives before Open returns.
@@ -173,21 +165,31 @@ internal sealed class NodeService(
             await JoinAsync(peer, screen, stopping);
         DemoShop? demo = options.IsDemo ? new(services.GetRequiredService<IridiumClient>(), cluster, stopping) : null;
         void Report(string text) => screen.Write(ScreenLine.Lines(text));
-        // docs/get-started/demo.md first places a program on node2, so the prompt waits for that node. The dashboard
-        // does not.
-        if (demo is not null && options.DevNodes > 1)
+        Task? opened = demo?.StartAsync(Report, onStarted: () => resources.DemoNotice = null);
+        // A node's first order needs seconds of compiling and new workers, so the shop opens before the others start.
+        if (opened is not null && options.DevNodes > 1)
         {
             _ = startEndpoints();
             await StartClusterAsync(stopping);
             firstLine = null;
-            await demo.WaitForNodesAsync(options.DevNodes, Report);
+            await opened;
         }
+        // The other nodes have new ports after each start, which would break the links that they have made.
+        NodeSettings shared = options with { PublicUrl = await Node.Api.FindServerAsync(stopping) };
+        await using DevCluster? others =
+            options.DevNodes > 1
+                ? new DevCluster(ClusterEndpoint, shared, resources.Folder, text =>
+                    screen.Write(ScreenLine.Lines(text, TextStyle.Bad))
+                )
+                : null;
+        // docs/get-started/demo.md first places a program on node2, so the prompt waits for that node.
+        if (demo is not null && others is not null)
+            await demo.WaitForNodesAsync(options.DevNodes, Report);
 
         lock (opening)
             session = sessions.Open(screen, firstLine);
         await startEndpoints();
         resources.Startup?.Dispose();
-        _ = demo?.RunAsync(Report, onStarted: () => resources.DemoNotice = null);
 
         await Task.WhenAny(screen.Closed, Task.Delay(Timeout.Infinite, stopping));
         if (screen.Closed.IsCompleted)

@@ -47,6 +47,7 @@ public sealed class DemoBrowserTests : IAsyncLifetime
         await _tab.Page.GoToAsync($"{address}");
         // The demo has said that it is open, so the first page that loads has all the failures.
         Assert.Contains("20 runs failed", await _tab.Page.GetContentAsync());
+        await ReadUntilPromptAsync().WaitAsync(TimeSpan.FromMinutes(2));
         await _tab.ReviewAsync("demo-automations");
 
         await ChangeRuleAsync();
@@ -71,7 +72,7 @@ public sealed class DemoBrowserTests : IAsyncLifetime
         Task<string> opening = ReadUntilAsync("The demo shop is open");
 
         await _tab.Page.GoToAsync($"{AddressIn(output)}");
-        // Two more processes must start before the shop opens, but nothing rules out that they are first.
+        // The first orders must be handled before the shop opens, but nothing rules out that they are first.
         Assert.Matches("The demo shop is starting|vouchers", await _tab.Page.GetContentAsync());
         await _tab.CaptureAsync("demo-starting");
         await opening.WaitAsync(TimeSpan.FromMinutes(2));
@@ -85,6 +86,7 @@ public sealed class DemoBrowserTests : IAsyncLifetime
     public async Task An_operator_fixes_the_bug_retries_the_orders_moves_a_program_and_sees_a_node_fail()
     {
         var root = new Uri(await ReadAddressAsync().WaitAsync(TimeSpan.FromMinutes(2)), "./");
+        await ReadUntilPromptAsync().WaitAsync(TimeSpan.FromMinutes(2));
         await _tab.Page.GoToAsync($"{root}");
         await _tab.ShowsAsync("#failures", "KeyError at shipping.py:14");
         await _tab.FollowAsync("nav a", "Failures");
@@ -261,9 +263,18 @@ public sealed class DemoBrowserTests : IAsyncLifetime
     private async Task<Uri> ReadAddressAsync()
     {
         string output = await ReadUntilAsync("The demo shop");
-        Assert.Matches(@"(?s)Waiting for 3 nodes.*Welcome to Iridium.*is open", output);
-        _ = _demo.StandardOutput.ReadToEndAsync();
+        // Assert.Matches would cut off the reason why the shop could not open.
+        Assert.True(Regex.IsMatch(output, @"\nOpening the shop\.\.\.\nThe demo shop is open"), output);
         return AddressIn(output);
+    }
+
+    private async Task ReadUntilPromptAsync()
+    {
+        Assert.Equal(
+            "Waiting for 3 nodes...\nWelcome to Iridium! Let's be productive!\n",
+            await ReadUntilAsync("Welcome to Iridium")
+        );
+        _ = _demo.StandardOutput.ReadToEndAsync();
     }
 
     private async Task<string> ReadUntilAsync(string text)
