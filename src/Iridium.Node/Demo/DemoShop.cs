@@ -89,26 +89,19 @@ internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster, Can
     }
 
     /// <summary>Opens the shop, which then places further orders in the background until it is cancelled.</summary>
-    /// <param name="report">Receives what the user should read.</param>
-    /// <param name="onStarted">Called when the shop has opened, or has failed to.</param>
-    public async Task StartAsync(Action<string> report, Action onStarted)
+    /// <returns>The outcome, for the user to read.</returns>
+    public async Task<string> StartAsync()
     {
         try
         {
-            report("Opening the shop...");
-            int placed = await OpenAsync();
-            onStarted();
-            report(
-                "The demo shop is open, and orders are coming in. In the dashboard, try another minimum for its "
-                    + "vouchers, and repair the orders that were charged and never shipped."
-            );
-            _ = PlaceLaterOrdersAsync(placed);
+            _ = PlaceLaterOrdersAsync(await OpenAsync());
+            return "The demo shop is open, and orders are coming in. In the dashboard, try another minimum for its "
+                + "vouchers, and repair the orders that were charged and never shipped.";
         }
         catch (Exception failure) when (failure is IridiumException or Palladium.PythonException)
         {
-            onStarted();
-            if (!stopping.IsCancellationRequested)
-                report($"The demo shop could not open: {failure.Message}");
+            stopping.ThrowIfCancellationRequested();
+            return $"The demo shop could not open: {failure.Message}";
         }
     }
 

@@ -165,14 +165,17 @@ internal sealed class NodeService(
             await JoinAsync(peer, screen, stopping);
         DemoShop? demo = options.IsDemo ? new(services.GetRequiredService<IridiumClient>(), cluster, stopping) : null;
         void Report(string text) => screen.Write(ScreenLine.Lines(text));
-        Task? opened = demo?.StartAsync(Report, onStarted: () => resources.DemoNotice = null);
         // A node's first order needs seconds of compiling and new workers, so the shop opens before the others start.
-        if (opened is not null && options.DevNodes > 1)
+        if (demo is not null)
         {
             _ = startEndpoints();
-            await StartClusterAsync(stopping);
+            if (firstLine is not null)
+                await StartClusterAsync(stopping);
             firstLine = null;
-            await opened;
+            Report("Opening the shop...");
+            string outcome = await demo.StartAsync();
+            resources.DemoNotice = null;
+            Report(outcome);
         }
         // The other nodes have new ports after each start, which would break the links that they have made.
         NodeSettings shared = options with { PublicUrl = await Node.Api.FindServerAsync(stopping) };
