@@ -75,6 +75,8 @@ public sealed class ConsoleScreen : ILocalScreen, IDisposable
     {
         foreach (PosixSignalRegistration signal in _signals)
             signal.Dispose();
+        // Only closing restores the terminal, and a node that is stopped before its first prompt has not closed yet.
+        Close(exitCode: 0);
         _inputs.Writer.TryComplete();
     }
 

@@ -24,6 +24,22 @@ public sealed class StandardStreamsTests : IDisposable
             ""
         );
 
+    /// <summary><c>script</c> gives the demo a terminal, and ESC [?2004l ends bracketed paste.</summary>
+    [Trait("Category", "Long")]
+    [Fact]
+    public Task Ctrl_C_before_the_first_prompt_restores_the_terminal() =>
+        A_closed_full_or_unusual_stream_has_a_clear_outcome(
+            """
+            mkfifo keys
+            script -qec "iridium dev --demo $node" /dev/null <keys >wait & p=$!
+            (grep -q 'Opening the shop'; printf '\003' >&3; grep -o -m1 '2004l'; cat >rest) 3>keys <wait
+            wait $p
+            """,
+            130,
+            "2004l\n",
+            ""
+        );
+
     [Trait("Category", "Long")]
     [Theory]
     [InlineData("echo 'print(2 + 3)' | iridium -", 0, "5\n", "")]
