@@ -68,10 +68,12 @@ internal sealed class DeadlockWorkload(Simulation world, Clients clients) : Work
         if (World.HasQuarantined)
             return;
         // The packer's call can time out before its deadlock is found: under faults, and while tenants take turns.
+        // Each attempt is of the same kind, or one kind that is found would excuse the other.
+        Office awaiting = Random.Pick(Office.Awaits, Office.AwaitsLate);
         string last;
         do
         {
-            last = await OrderAsync(Random.Pick(Office.Awaits, Office.AwaitsLate));
+            last = await OrderAsync(awaiting);
             await World.UntilAsync($"the packer of {last} has ended", () => World.Host.Has("packed", last));
         } while (World.Settings.Slowdown > 1 && !World.Host.Has("deadlock", last));
         Check(World.Host.Has("deadlock", last), _rings[last].Shop, $"A deadlock is found, but that of {last} was not.");
