@@ -50,6 +50,7 @@ internal static class OrderScenarios
                 IsDisturbed = false,
                 Configure = options => options.Node.PassivateAfter = TimeSpan.FromMilliseconds(20),
             },
+            new("withdrawn-delivery", WithdrawnDeliveryAsync, "1|log-2") { IsDisturbed = false },
             new("two-nodes-on-one-queue", TwoNodesAsync, "log-0 review-0 log-1 review-1 log-2 log-3|prompt")
             {
                 IsDisturbed = false,
@@ -96,6 +97,23 @@ internal static class OrderScenarios
 
         await run.UntilChargedAsync("view");
         return [run.Payments.InOrder];
+    }
+
+    /// <summary>An event leaves the inbox while it is on its way, as it also does when a deploy reroutes it.</summary>
+    private static async Task<string[]> WithdrawnDeliveryAsync(ScenarioRun run)
+    {
+        await run.DeployAsync("ticket", Ticket);
+        await run.Client.GetProgram("ticket", "a").StartAsync(ScenarioRun.HomeOfPrograms);
+
+        Cut cut = CutOffFirstNode(run);
+        await run.Client.PublishAsync(Event("ticket.seen", "1"));
+        await run.SleepAsync(0.1);
+        long discarded = await run.World.Nodes[1].Client.DiscardEventsAsync(new EventQuery { Id = "1" });
+        run.World.Network.Cuts.Remove(cut);
+
+        await run.Client.PublishAsync(Event("ticket.seen", "2"));
+        await run.UntilChargedAsync("log-2");
+        return [$"{discarded}", run.Payments.InOrder];
     }
 
     /// <summary>
