@@ -142,6 +142,7 @@ public sealed class EventLogTests : EventTest
         await Client.PublishAsync(new IridiumEvent("sync", "bad") { Id = "1", Subject = "a" });
         await Client.PublishAsync(new IridiumEvent("sync", "held") { Id = "2", Subject = "a" });
         await ReasonAsync("has failed");
+        await AnnounceFailureAsync();
         await Client.PublishAsync(new IridiumEvent("sync", "fine") { Id = "3", Subject = "b" });
         await Client.PublishAsync(new IridiumEvent("unwanted", "hi"u8.ToArray()) { Id = "4" });
         await RunsAsync(RunStatus.Succeeded, 1);

@@ -390,14 +390,14 @@ public sealed class EventOrderTests : EventTest
         var handled = new IridiumEvent("sync", "good");
         await Client.PublishAsync(handled);
         await PublishAsync("sync", "bad");
-        await Until(() => Runs("failed") == 1);
+        await AnnounceFailureAsync();
         EventLog log = Host.Services.Session.Store!.Events;
 
         await log.PruneAsync(Database.Scalar("SELECT id FROM iridium_tenant"), DateTimeOffset.UtcNow.AddDays(1));
         await Client.PublishAsync(handled);
 
-        // The other id is that of the deploy's event.
-        Assert.Equal((2, 1), (Database.Count("iridium_event WHERE data IS NULL"), Database.Count("iridium_run")));
+        // The other ids are those of the events about the deploy and the failure.
+        Assert.Equal((3, 1), (Database.Count("iridium_event WHERE data IS NULL"), Database.Count("iridium_run")));
         await log.SweepAsync(DateTimeOffset.UtcNow.AddDays(100));
         Assert.Equal((1, 1), (Database.Count("iridium_event"), Runs("failed")));
     }

@@ -130,9 +130,19 @@ public abstract class EventTest : IAsyncLifetime
     private protected Task PublishAsync(string type, object? data = null, string? subject = null) =>
         Client.PublishAsync(new IridiumEvent(type, data) { Subject = subject });
 
-    /// <summary>Lists the log without the event that follows each first deploy.</summary>
+    /// <summary>Lists the log without the health events, which the node's sweep can add at any time.</summary>
     private protected IAsyncEnumerable<LoggedEvent> ListPublishedAsync() =>
-        Client.ListEventsAsync().Where(one => one.Type != HealthEvent.Enabled);
+        Client.ListEventsAsync().Where(one => !EventNames.HealthTypes.Contains(one.Type));
+
+    /// <summary>Announces a failure now, so that the node's sweep cannot add that event between two reads.</summary>
+    /// <remarks>It also routes the event, which cannot be pruned before that.</remarks>
+    private protected Task AnnounceFailureAsync() =>
+        Until(async () =>
+        {
+            await Host.Services.Session.Store!.Sweeper.SweepAsync(Host.Services.Clock.Now);
+            return await Client.ListEventsAsync(new() { Type = HealthEvent.Failing }).AnyAsync()
+                && Database.Count("iridium_fanout") == 0;
+        });
 
     private protected Task ReasonAsync(string part) =>
         Until(async () =>
