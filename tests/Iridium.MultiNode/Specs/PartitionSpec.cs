@@ -67,6 +67,7 @@ public sealed class PartitionSpec : MultiNodeSpec
     }
 
     /// <summary>Neither the failure detector nor the lease would ever notice, so only the refused port can.</summary>
+    /// <remarks>It has no <see cref="Faults"/>, because that adapter hides the end of a connection.</remarks>
     [Theory]
     [InlineData(0)]
     [InlineData(2)]
@@ -171,7 +172,7 @@ public sealed class PartitionSpec : MultiNodeSpec
 
     private async Task<TestNode> StartAsync(
         Action<MembershipOptions> configure,
-        string hocon = "",
+        string hocon = Faults,
         string? store = null
     )
     {
@@ -179,7 +180,7 @@ public sealed class PartitionSpec : MultiNodeSpec
             store ?? Store.Location,
             $"node{Nodes.Count + 1}",
             options => configure(options.Membership),
-            hocon: $"{Faults}\n{hocon}",
+            hocon: hocon,
             extend: akka => akka.WithStoreDowning()
         );
         Nodes.Add(node);
@@ -191,7 +192,7 @@ public sealed class PartitionSpec : MultiNodeSpec
     }
 
     /// <summary>Each node registers after the one before it, so the first is the oldest.</summary>
-    private async Task<TestNode[]> FormAsync(int count, Action<MembershipOptions> configure, string hocon = "")
+    private async Task<TestNode[]> FormAsync(int count, Action<MembershipOptions> configure, string hocon = Faults)
     {
         while (Nodes.Count < count)
         {
