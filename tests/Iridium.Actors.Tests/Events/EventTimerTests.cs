@@ -147,6 +147,9 @@ public sealed class EventTimerTests : EventTest
 
         await StartAnewAsync();
 
+        // The missed events come first, one at a time. On a busy machine, all of them take longer than one wait.
+        for (int handled = 0; handled < missedBefore; handled += 100)
+            await Until(() => Runs("succeeded") > handled);
         await NotesAsync("thanks");
     }
 
