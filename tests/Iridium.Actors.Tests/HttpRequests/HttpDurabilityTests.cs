@@ -27,6 +27,8 @@ public sealed class HttpDurabilityTests : IAsyncLifetime
             except Exception as error:
                 return type(error).__name__
 
+        def impatient(url): requests.get(url, timeout=0.5)
+
         def twice(url): return [list(requests.post(url).headers) for _ in range(2)]
 
         def cookies(url, lines):
@@ -271,9 +273,8 @@ public sealed class HttpDurabilityTests : IAsyncLifetime
         await using TestNode node = await StartAsync(hostCallTimeout: TimeSpan.FromMilliseconds(100));
         ProgramHandle app = await node.DeployAsync("app", Source);
 
-        var late = await Assert.ThrowsAsync<UncaughtException>(() =>
-            app.Call("status", "GET", $"{_server.Url}/silence", new { Timeout = 0.5 })
-        );
+        // On a busy machine, the time can end during the handshake. The message is the same.
+        var late = await Assert.ThrowsAsync<UncaughtException>(() => app.Call("impatient", $"{_server.Url}/silence"));
 
         Assert.EndsWith("did not respond within 0.5 s", late.Message);
     }
